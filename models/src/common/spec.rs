@@ -27,6 +27,12 @@ impl<T: Plain + Eq + Serialize + DeserializeOwned> Value for T {}
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Disabled(pub &'static str);
 
+impl Disabled {
+    /// The guard of an action that receives a message which is not in flight. The validation of a
+    /// log then shows the closest message that is.
+    pub const NOT_IN_FLIGHT: Self = Self("the message is not in flight");
+}
+
 impl fmt::Display for Disabled {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.0)

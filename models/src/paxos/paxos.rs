@@ -82,7 +82,7 @@ impl Paxos {
             return Err(Disabled("the acceptor has promised that ballot or a larger one"));
         }
         if !state.msgs.contains(&Message::OneA { bal }) {
-            return Err(Disabled("there is no such 1a message"));
+            return Err(Disabled::NOT_IN_FLIGHT);
         }
         let next = next.of(state);
         let acceptor = next.acceptor_mut(acc);
@@ -118,7 +118,7 @@ impl Paxos {
             return Err(Disabled("the acceptor has promised a larger ballot"));
         }
         if !state.msgs.contains(&Message::TwoA { bal, val }) {
-            return Err(Disabled("there is no such 2a message"));
+            return Err(Disabled::NOT_IN_FLIGHT);
         }
         let next = next.of(state);
         *next.acceptor_mut(acc) =

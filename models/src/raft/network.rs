@@ -3,15 +3,13 @@
 use super::{Message, Next, Raft, Role, State, Taken};
 use crate::common::Disabled;
 
-const NOT_IN_FLIGHT: Disabled = Disabled("the message is not in flight");
-
 impl Raft {
     /// `Receive(m)`: the receiver takes one step in handling `m`. If `m` has a later term, that
     /// step only adopts the term. A response from an earlier term is dropped. Any other message
     /// goes to the handler for its kind.
     pub(super) fn receive(&self, state: &State, next: Next<'_>, m: &Message) -> Taken {
         if !state.messages.contains(m) {
-            return Err(NOT_IN_FLIGHT);
+            return Err(Disabled::NOT_IN_FLIGHT);
         }
         let current_term = state.server(m.mdest()).durable.current_term;
         if m.mterm() > current_term {
@@ -49,7 +47,7 @@ impl Raft {
     /// `DuplicateMessage(m)`: the network adds a copy of a message that is in flight.
     pub(super) fn duplicate_message(&self, state: &State, next: Next<'_>, m: &Message) -> Taken {
         if !state.messages.contains(m) {
-            return Err(NOT_IN_FLIGHT);
+            return Err(Disabled::NOT_IN_FLIGHT);
         }
         next.of(state).send(m.clone());
         Ok(())
@@ -58,7 +56,7 @@ impl Raft {
     /// `DropMessage(m)`: the network loses one copy of a message that is in flight.
     pub(super) fn drop_message(&self, state: &State, next: Next<'_>, m: &Message) -> Taken {
         if !state.messages.contains(m) {
-            return Err(NOT_IN_FLIGHT);
+            return Err(Disabled::NOT_IN_FLIGHT);
         }
         let next = next.of(state);
         next.discard(m);

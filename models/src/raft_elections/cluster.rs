@@ -82,7 +82,7 @@ impl RaftElections {
             Action::Receive(it) | Action::ReceiveHeartbeat(it) | Action::Drop(it)
                 if !state.in_flight.contains(&it) =>
             {
-                return Err(Disabled("the message is not in flight"));
+                return Err(Disabled::NOT_IN_FLIGHT);
             }
             Action::ReceiveHeartbeat(_) | Action::Drop(_) | Action::Restart(_) if !has_faults => {
                 return Err(Disabled("the faults have ended"));

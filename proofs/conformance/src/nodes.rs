@@ -11,6 +11,7 @@ use crate::cluster::{
 };
 use crate::evidence::{ConformOptions, Mutant};
 use crate::refinement::{Edges, Exception, Failure, LabelledEnd, Mismatch, Refinement};
+use crate::report::NodeEvent;
 use crate::sampling::{LONGEST, Scheduled, Schedules};
 use crate::target::Target;
 
@@ -207,6 +208,14 @@ impl<M: NodeMapping> Refinement for Nodes<M> {
 
     fn exceptions(&self) -> Vec<Exception<Self>> {
         M::exceptions(&self.scope)
+    }
+
+    fn node_event(
+        &self,
+        before: &StateOf<M>,
+        action: &ClusterAction<M::Node>,
+    ) -> Option<NodeEvent> {
+        self.cluster.node_event(before, action)
     }
 
     fn lanes(&self) -> Vec<String> {

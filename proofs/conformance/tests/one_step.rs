@@ -105,7 +105,10 @@ impl<const BUG: u8> OneStep for Register<BUG> {
 #[track_caller]
 fn fails(report: &ConformReport, reason: &str, promised: u64, message: u64) {
     assert_eq!(report.verdict, Verdict::Violated);
-    assert!(report.divergence.as_ref().is_some_and(|why| why.contains(reason)), "{report:?}");
+    assert!(
+        report.divergence.as_ref().is_some_and(|why| why.to_string().contains(reason)),
+        "{report:?}"
+    );
     let trace = report.trace.as_ref().expect("a violation has a trace");
     assert_eq!(trace.initial["node"]["promised"], promised);
     assert_eq!(trace.stem[0].action, json!({ "Message": { "from": 1, "message": message } }));

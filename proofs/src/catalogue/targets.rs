@@ -9,11 +9,13 @@ pub use super::default_checks::DefaultChecks;
 use super::entries;
 #[doc(hidden)]
 pub use super::explanation::Explanation;
+pub(crate) use super::explanation::{SourceLine, Steps};
 use crate::checker::scope::ScopedModel;
 use crate::evidence::Target;
 use crate::report::Trace;
 use crate::shared::entry::Entry;
 use crate::shared::sentences::{NEXT_LINE, last_states, new_clauses, without_memory_of_bug};
+use crate::shared::words::Words;
 
 /// Returns the target's model with its scopes (named sets of bounds) and its situations (rare
 /// states that a check should reach). Returns `None` if the target defines no scopes.
@@ -58,6 +60,11 @@ pub(crate) fn corrections(target: &str, wrong: &Value, correct: &Value) -> Vec<S
     }
     let both = described(target, wrong).zip(described(target, correct));
     both.map(|(wrong, correct)| new_clauses(&wrong, &correct)).unwrap_or_default()
+}
+
+/// Returns the vocabulary of the nodes of the named target's code.
+pub(crate) fn words_of_code(target: &str) -> &'static Words {
+    worded(target).and_then(|entry| entry.words_of_code.or(entry.words)).unwrap_or(&Words::NONE)
 }
 
 pub(super) fn described(target: &str, state: &Value) -> Option<String> {

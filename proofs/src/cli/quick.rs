@@ -257,7 +257,12 @@ fn conform(target: &Target, system: &dyn Conformance, interrupt: &Arc<AtomicBool
         ];
         let exit = Exit::from(report.verdict);
         let notes = report.notes.iter().filter(|_| exit == Exit::Vacuous);
-        lines.extend(notes.chain(&report.divergence).map(|why| format!("      {why}")));
+        lines.extend(
+            notes
+                .cloned()
+                .chain(report.divergence.as_ref().map(ToString::to_string))
+                .map(|why| format!("      {why}")),
+        );
         Entry::of_report(target, system.name(), &report, lines)
     };
     system.conform(&options).into_iter().map(entry).collect()

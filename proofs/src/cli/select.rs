@@ -121,7 +121,7 @@ fn bug_named(word: &str, all: &[Target], folders: Folders) -> Option<String> {
     let is_named = |bug: &&Bug| bug.slug == word || bug.slug.rsplit('/').next() == Some(word);
     all.iter().find_map(|target| {
         let (name, bug) = (target.name(), target.bugs.iter().find(is_named)?);
-        let command = match folders == Folders::WhereNoTarget && bug.model().is_some() {
+        let command = match folders == Folders::WhereNoTarget {
             true => format!("check {name} --bug"),
             false => "bugs".to_owned(),
         };
@@ -306,9 +306,9 @@ fn bug_of<'t>(
         None if bug.mutants.is_empty() => {
             Err(format!("{slug} is a known bug that cannot be injected: {}", bug.note))
         }
-        None => {
-            Err(format!("{slug} is injected into the code, not the model: run `bisim bugs {slug}`"))
-        }
+        None => Err(format!(
+            "{slug} is injected into the code, not the model: run `bisim check --bug {slug}`"
+        )),
     }
 }
 

@@ -2,9 +2,11 @@
 
 use bisim_models::common::Params;
 use bisim_models::counter::gossip::{Action, EscrowCounter, GCounter, Payload, PnCounter, State};
+use serde_json::Value;
 
 use crate::report::{Trace, counted};
 use crate::shared::sentences::{self, each, last_step, listed, news};
+use crate::shared::words::{Code, Words};
 
 /// A node's copy of a counter.
 pub(super) trait Replica: Payload {
@@ -92,4 +94,40 @@ fn sentence<C: Replica>(before: &State<C>, action: Action<C>, after: &State<C>) 
         }
     };
     Some(event + &news(&copies(before), &copies(after)))
+}
+
+/// The events of the code.
+pub(super) const CODE: Words = Words {
+    values: &[
+        ("Read", "read the count"),
+        ("Update", "{}"),
+        ("Increment", "add {}"),
+        ("Decrement", "subtract {}"),
+        ("Transfer", "transfer {amount} of its rights to node {to}"),
+        ("Ok", "the count {}"),
+        ("Err", "a refusal ({})"),
+    ],
+    fields: &[("counter", "now has {}")],
+    code: Code {
+        asked: "is asked to {}",
+        states: &["has {counter}"],
+        disks: &["{}"],
+        special: counts,
+        ..Code::NONE
+    },
+    ..Words::NONE
+};
+
+/// Describes a counter of the code, which consists of maps from nodes to their counts.
+fn counts(value: &Value) -> Option<String> {
+    let part = |(key, inner): (&String, &Value)| match (key.parse::<u32>(), &**key) {
+        (Ok(node), _) if inner.is_number() => Some(format!("a count of {inner} for node {node}")),
+        (Ok(node), _) => Some(format!("from node {node} {}", counts(inner)?)),
+        (_, "p") => Some(format!("as increments {}", counts(inner)?)),
+        (_, "n" | "u") => Some(format!("as decrements {}", counts(inner)?)),
+        (_, "r") => Some(format!("as rights {}", counts(inner)?)),
+        _ => None,
+    };
+    let parts = value.as_object()?.iter().map(part).collect::<Option<Vec<_>>>()?;
+    Some(if parts.is_empty() { "no counts".to_owned() } else { listed(&parts) })
 }

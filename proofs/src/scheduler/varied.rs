@@ -6,7 +6,7 @@ use bisim_shuttle::scheduler::{JoinError, Shutdown};
 
 use super::tasks::{Call, Outcome, Pool, Runs, TaskStep, Tasks, Work};
 use crate::evidence::Mutant;
-use crate::threads::{Algorithm, SampledMutant};
+use crate::threads::{Algorithm, Check, SampledMutant};
 
 /// The calls that a mutant may override. By default, each forwards to the pool `P`.
 pub(super) trait Variant<P: Runs>: Send + Sync + 'static {
@@ -46,7 +46,7 @@ pub(super) fn diverging<A, P: Runs, V: Variant<P>>() -> Mutant
 where
     A: Algorithm<Setup = Pool, Call = Call, Outcome = Outcome, Step = TaskStep>,
 {
-    SampledMutant::<A, Tasks<Varied<P, V>>>::failing("divergence")
+    SampledMutant::<A, Tasks<Varied<P, V>>>::failing(Check::Divergence)
 }
 
 /// A mutant whose shutdown cancels the queued tasks even when it should run them.

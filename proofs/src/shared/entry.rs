@@ -6,8 +6,8 @@ use bisim_models::scope::Scopes;
 use crate::checker::scope::ScopedModel;
 use crate::evidence::Target;
 use crate::report::Trace;
-use crate::shared::consensus::words::Words;
 use crate::shared::ties::Theorem;
+use crate::shared::words::Words;
 
 /// The catalogue entry of one algorithm. Each algorithm's module defines one as `ENTRY`.
 #[derive(Clone, Copy)]
@@ -20,6 +20,8 @@ pub(crate) struct Entry {
     pub(crate) scopes: Option<fn() -> ScopedModel>,
     /// The vocabulary in which the target's counterexamples are printed.
     pub(crate) words: Option<&'static Words>,
+    /// The vocabulary of the code's nodes, for a target whose model has a `rewording`.
+    pub(crate) words_of_code: Option<&'static Words>,
     /// Turns a counterexample into sentences, for a target whose steps no vocabulary can describe.
     pub(crate) rewording: Option<fn(&Trace) -> Option<Trace>>,
     /// Whether the mapping of the target's threads compares, at each step, all that the model's
@@ -40,6 +42,7 @@ impl Entry {
             theorem: None,
             scopes: None,
             words: None,
+            words_of_code: None,
             rewording: None,
             has_exact_sentences: false,
             legend_of_code: None,
@@ -54,6 +57,10 @@ impl Entry {
 
     pub(crate) const fn with_words(self, words: &'static Words) -> Self {
         Self { words: Some(words), ..self }
+    }
+
+    pub(crate) const fn with_words_of_code(self, words: &'static Words) -> Self {
+        Self { words_of_code: Some(words), ..self }
     }
 
     pub(crate) const fn with_rewording(self, rewording: fn(&Trace) -> Option<Trace>) -> Self {

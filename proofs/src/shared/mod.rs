@@ -11,6 +11,7 @@ pub mod simulation;
 pub(crate) mod real_threads;
 // The check that a proved specification can simulate its model and its implementation.
 pub(crate) mod ties;
+pub(crate) mod words;
 // The checks of the distributed lock, counter and queue.
 pub(crate) mod store_clients;
 // The printing of counterexamples as English sentences.

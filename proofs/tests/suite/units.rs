@@ -9,8 +9,8 @@ use bisim_proofs::{checker, cli as exit, evidence, lock, report, targets};
 
 #[path = "../../src/cli/example.rs"]
 mod example;
-#[path = "../../src/catalogue/explanation/headline.rs"]
-mod headline;
+#[path = "../../src/catalogue/explanation/difference.rs"]
+mod difference;
 #[path = "../../src/cli/layout.rs"]
 mod layout;
 #[path = "../../src/cli/overview.rs"]

@@ -165,7 +165,7 @@ impl<C: Payload> Spec for Gossip<C> {
             Action::Receive { to, ref message } if state.msgs.contains(message) => {
                 Ok(Self::merge(state, to, message))
             }
-            Action::Receive { .. } => Err(Disabled("there is no such message")),
+            Action::Receive { .. } => Err(Disabled::NOT_IN_FLIGHT),
         }
     }
 

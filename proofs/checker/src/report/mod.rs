@@ -14,6 +14,7 @@ mod json;
 pub(crate) mod memory_of_bug;
 pub(crate) mod outcome;
 mod page;
+mod reason;
 mod remark;
 pub(crate) mod replay;
 mod schema_1;
@@ -22,7 +23,9 @@ mod trace;
 mod trace_file;
 
 #[doc(hidden)]
-pub use annotations::{Annotation, Annotations, RunKind};
+pub use annotations::{
+    Annotation, Annotations, NodeEffect, NodeEvent, NodeInput, NodeResult, RunKind,
+};
 pub use change::{Change, brief, changes};
 pub use check::{CheckReport, PropertyInfo, PropertyReport};
 pub use debug::from_debug;
@@ -31,6 +34,7 @@ pub use in_flight::changes_to_show;
 pub use input::{escaped, json_line, numbered_lines, read_text, shortened};
 pub use json::to_value;
 pub use page::{Bar, Drawn, Picture, label, page, timeline_page};
+pub use reason::Reason;
 pub use remark::PartialAudit;
 pub(crate) use remark::{
     DEADLOCKS_NOT_SOUGHT, OUTSIDE, inapplicable_line, located, note_line, unused_option,

@@ -14,7 +14,7 @@ use std::{fmt, io};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::{Trace, escaped, read_text, schema_1, shortened};
+use super::{Reason, Trace, escaped, read_text, schema_1, shortened};
 use crate::{Verdict, fingerprint};
 
 /// The contents of a trace file: a recorded run that `bisim replay` can repeat, to see whether it
@@ -181,7 +181,7 @@ pub struct Replayed {
     pub trace: Trace,
     /// Details that the verdict alone does not give, such as which step of the model is missing or
     /// disabled.
-    pub why: Option<String>,
+    pub why: Option<Reason>,
 }
 
 impl Replayed {

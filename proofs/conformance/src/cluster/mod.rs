@@ -17,6 +17,7 @@ mod scope;
 mod shared;
 mod situation;
 mod state;
+mod trial;
 
 use std::sync::Arc;
 
@@ -40,6 +41,7 @@ pub use shared::Shared;
 pub(crate) use situation::Machines;
 pub use situation::{SITUATION, Scene, Situation};
 pub use state::{Before, ClusterAction, ClusterState, Pending, Site};
+pub(crate) use trial::{Trial, crash};
 
 /// A [`Protocol`] whose node and associated types can be compared, hashed and serialized, as the
 /// checks require. It is implemented automatically.

@@ -24,6 +24,9 @@ pub struct NodeMutation<P: Checked> {
     pub lasting: fn(&P::Timer, u64) -> u64,
     /// Applies a written record to the durable state, in place of `Protocol::apply`.
     pub apply: fn(&mut P::Durable, &P::Record),
+    /// Returns the hooks that a correct node has, if some of them only inject faults.
+    #[doc(hidden)]
+    pub correct: fn() -> Self,
 }
 
 /// A hook that edits the effects and recorded steps of an event: see [`NodeMutation::effects`].
@@ -41,6 +44,7 @@ impl<P: Checked> NodeMutation<P> {
         effects: |_, _, _, _| (),
         lasting: |_, usual| usual,
         apply: |durable, record| P::apply(durable, record),
+        correct: || Self::NONE,
     };
 
     /// Creates a bug that replaces each event of a node with the events that `events` returns.

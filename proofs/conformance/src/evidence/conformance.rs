@@ -8,7 +8,7 @@ use serde::Serialize;
 use serde_json::Value;
 
 use crate::checker::Verdict;
-use crate::report::{Replayed, Trace, TraceError, TraceFile, fold, render};
+use crate::report::{Reason, Replayed, Trace, TraceError, TraceFile, fold, render};
 
 /// A kind of check that supports the correctness of a model or an implementation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -92,7 +92,7 @@ pub struct ConformReport {
     /// Remarks for the reader, such as the model actions that the implementation omits, and why.
     pub notes: Vec<String>,
     /// A description of the first difference from the model or other failure, if there is one.
-    pub divergence: Option<String>,
+    pub divergence: Option<Reason>,
     /// The counterexample: the steps that lead to the first divergence.
     pub trace: Option<Trace>,
     /// The counterexample as a trace file for `bisim replay`.
@@ -126,7 +126,7 @@ impl ConformReport {
     /// is empty if there is none.
     pub fn counterexample(&self) -> String {
         let mut text = String::new();
-        if let Some(divergence) = &self.divergence {
+        if let Some(divergence) = self.divergence.as_ref().map(Reason::to_string) {
             text.push('\n');
             text.extend(divergence.lines().map(|line| fold(&format!("  {line}"), 4) + "\n"));
         }

@@ -5,6 +5,8 @@ mod conformance;
 mod explored;
 mod stored;
 
+#[doc(hidden)]
+pub use crate::annotations::{deviates, deviates_next};
 pub use bisim_checker::report::{CheckReport, PropertyInfo, PropertyReport};
 pub use bisim_checker::{Instance, TargetModel, breaks, params_of, replay_path, stale, verdict_of};
 pub use bug::{Bug, BugOptions, Deferred, Fate, Known, Mutant, Seeded, deferred, known};

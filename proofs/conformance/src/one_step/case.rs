@@ -4,10 +4,10 @@ use bisim::protocol::{Effect, Effects, Event, NodeId, Protocol, Taken, WriteId};
 
 use super::search::{Cases, Labels, Tried};
 use super::{Case, Choices, Input, OneStep, Outcome, Released, Stage, State, Write};
-use crate::cluster::{NodeMutation, Reaction, handle, write};
-use crate::heartbeat;
+use crate::cluster::{Checked, NodeMutation, Reaction, Trial, handle, write};
 use crate::panics::caught;
-use crate::report::{Trace, to_value};
+use crate::report::{Annotation, NodeEvent, RunKind, Trace, to_value};
+use crate::{annotations, heartbeat};
 
 /// The single-step test cases of the protocol `S`, with an optional seeded bug in its node.
 pub(super) struct Typed<S: OneStep>(pub(super) Option<NodeMutation<S::Node>>);
@@ -58,8 +58,41 @@ impl<S: OneStep> Cases for Typed<S> {
             other => to_value(other),
         };
         let step = (action, None, to_value(after.as_ref().unwrap_or(&state)));
-        Some(Trace::new(Vec::new(), to_value(&state), vec![step]))
+        let mut trace = Trace::new(Vec::new(), to_value(&state), vec![step]);
+        annotations::attach(&mut trace, &|| {
+            let event = node_event(&state, &input, self.0.as_ref());
+            (RunKind::Nodes, vec![Annotation { event, ..Annotation::default() }])
+        });
+        Some(trace)
     }
+}
+
+/// Returns `input` as an event of the node, whose writes then become durable.
+fn node_event<P: Checked>(
+    state: &State<P>,
+    input: &Input<P>,
+    mutation: Option<&NodeMutation<P>>,
+) -> Option<NodeEvent> {
+    let event = match input {
+        Input::Event(event) => event.clone(),
+        Input::Written(record) => Event::Durable(record.clone()),
+        Input::WrittenBehind => Event::Durable(state.behind.first()?.record.clone()),
+        Input::Restart => Event::Recover(state.disk.clone()),
+        Input::Compact { .. } => return None,
+    };
+    let is_writing = state.waits && !matches!(input, Input::Written(_));
+    let written = usize::from(matches!(input, Input::WrittenBehind));
+    let pending = state.behind.iter().skip(written).map(|write| &write.record).collect();
+    // The disk already has the record for which the node waits.
+    let has_disk = !matches!(input, Input::Written(_) | Input::Event(Event::Durable(_)));
+    let trial = Trial {
+        has_disk,
+        pending,
+        is_writing,
+        settles: true,
+        ..Trial::new(&state.node, &state.disk, &event)
+    };
+    Some(trial.described(mutation))
 }
 
 /// Gives a node an input. Fails if it panics, or releases output before a needed write is durable.

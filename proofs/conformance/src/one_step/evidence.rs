@@ -86,7 +86,7 @@ impl Shipped {
         let seeds = seeds.take_while(|_| !options.interrupt.load(Relaxed));
         match seeds.map(|seed| (self.reach)(seed, choices)).sum::<Result<u64, _>>() {
             Ok(states) => report.figure("reached states within the invariant", states),
-            Err(why) => (report.verdict, report.divergence) = (Verdict::Violated, Some(why)),
+            Err(why) => (report.verdict, report.divergence) = (Verdict::Violated, Some(why.into())),
         }
     }
 
@@ -182,11 +182,12 @@ impl Seeded for Mutated {
     fn run(&self, slug: &'static str, options: &BugOptions) -> Fate {
         let searched =
             search::search(&*self.0, Choices::random(1), PATIENCE, &[], &options.interrupt);
-        let Some((choices, _)) = searched.failed else {
+        let Some((choices, why)) = searched.failed else {
             return Fate::survived(format!("{} single steps", searched.cases));
         };
         let (trace, file) = search::counterexample(&*self.0, &choices, Some(slug)).unzip();
-        Fate::killed(format!("{CHECK}, case {}", searched.cases), trace, file)
+        let fate = Fate::killed(CHECK, format!("{CHECK}, case {}", searched.cases), trace, file);
+        Fate { reason: Some(why.into()), ..fate }
     }
 
     fn replay(&self, file: &TraceFile) -> Result<Replayed, TraceError> {

@@ -156,7 +156,7 @@ fn report(
     report.figure("divergences", u32::from(searched.failed.is_some()));
     if let Some((choices, why)) = searched.failed {
         (report.trace, report.file) = counterexample(cases, &choices, None).unzip();
-        (report.verdict, report.divergence) = (Verdict::Violated, Some(why));
+        (report.verdict, report.divergence) = (Verdict::Violated, Some(why.into()));
     } else if interrupt.load(Relaxed) {
         report.verdict = Verdict::Truncated;
     } else if searched.is_starved || searched.cases == 0 {
@@ -214,7 +214,7 @@ pub(super) fn replay(cases: &dyn Cases, file: &TraceFile) -> Result<Replayed, Tr
     let trace = cases.trace(&mut choices()).filter(is_same);
     let trace =
         trace.ok_or_else(|| stale("the generator no longer builds the trace file's test case"))?;
-    let why = cases.attempt(&mut choices()).and_then(Result::err);
+    let why = cases.attempt(&mut choices()).and_then(Result::err).map(Into::into);
     let verdict = if why.is_some() { Verdict::Violated } else { Verdict::Holds };
     Ok(Replayed { why, ..Replayed::new(verdict, trace) })
 }

@@ -5,9 +5,11 @@ use std::collections::VecDeque;
 
 use bisim::protocol::{Effect, Effects, Event, NodeId};
 
+use super::Recovery;
 use crate::cluster::{
-    Checked, Cluster, ClusterState, Envelope, Move, Network, NodeMutation, OnLink, handle,
+    Checked, Cluster, ClusterState, Envelope, Move, Network, NodeMutation, OnLink, Trial, handle,
 };
+use crate::report::NodeEvent;
 
 /// The most deliveries and writes that one timer or request may cause.
 pub(super) const MOST_EVENTS: u32 = 10_000;
@@ -32,6 +34,8 @@ pub struct Calm<'a, P: Checked> {
     /// The number of events that the current timer or request may still cause. 0 marks a livelock.
     fuel: u32,
     mutation: Option<&'a NodeMutation<P>>,
+    /// The events up to the first that the seeded bug changes, if they are recorded.
+    events: Option<Vec<(usize, NodeEvent)>>,
 }
 
 impl<P: Checked> Calm<'_, P> {
@@ -106,6 +110,30 @@ impl<'a, P: Checked> Calm<'a, P> {
         cluster: &'a Cluster<P, N>,
         state: &ClusterState<P, N>,
     ) -> Self {
+        Self::new(cluster, state, cluster.mutation(), None)
+    }
+
+    /// Returns the events of `group` from `state` up to the first that the seeded bug changes.
+    /// There are none unless the group recovers without that bug.
+    pub(super) fn until_wrong<N: Network<P::Message>>(
+        Recovery { cluster, rounds, round, .. }: &'a Recovery<P, N>,
+        state: &ClusterState<P, N>,
+        group: &[NodeId],
+    ) -> Vec<(usize, NodeEvent)> {
+        if Self::new(cluster, state, None, None).run(group, *rounds, *round).is_err() {
+            return Vec::new();
+        }
+        let mut calm = Self::new(cluster, state, cluster.mutation(), Some(Vec::new()));
+        _ = calm.run(group, *rounds, *round);
+        calm.events.filter(|events| ends_wrongly(events)).unwrap_or_default()
+    }
+
+    fn new<N: Network<P::Message>>(
+        cluster: &'a Cluster<P, N>,
+        state: &ClusterState<P, N>,
+        mutation: Option<&'a NodeMutation<P>>,
+        events: Option<Vec<(usize, NodeEvent)>>,
+    ) -> Self {
         let sites = state.sites.iter().zip(cluster.nodes());
         let nodes = sites.map(|(site, fresh)| site.node.as_ref().unwrap_or(fresh).clone());
         let timers = state.sites.iter().map(|site| site.armed.iter().map(|it| (it.clone(), 0)));
@@ -118,7 +146,8 @@ impl<'a, P: Checked> Calm<'a, P> {
             replies: Vec::new(),
             round: 0,
             fuel: MOST_EVENTS,
-            mutation: cluster.mutation(),
+            mutation,
+            events,
         };
         for (id, site) in (0..).map(NodeId).zip(&state.sites) {
             let mut events = VecDeque::new();
@@ -141,7 +170,7 @@ impl<'a, P: Checked> Calm<'a, P> {
     /// Crashes the nodes outside `group`, and calls `round` up to `rounds` times. Returns the
     /// number of the first round that reaches the goal.
     pub(super) fn run(
-        mut self,
+        &mut self,
         group: &[NodeId],
         rounds: u32,
         round: fn(&mut Calm<'_, P>) -> bool,
@@ -156,7 +185,7 @@ impl<'a, P: Checked> Calm<'a, P> {
         self.replies.clear();
         while self.round < rounds {
             self.round += 1;
-            let is_reached = round(&mut self);
+            let is_reached = round(self);
             if self.fuel == 0 {
                 return Err(Stuck::NeverQuiet);
             }
@@ -189,6 +218,12 @@ impl<'a, P: Checked> Calm<'a, P> {
     fn give(&mut self, id: NodeId, mut events: VecDeque<Event<P>>) {
         while let Some(event) = events.pop_front().filter(|_| self.fuel > 0) {
             self.fuel -= 1;
+            if let Some(events) = self.events.as_mut().filter(|events| !ends_wrongly(events)) {
+                let (index, disk) = (id.0 as usize, P::Durable::default());
+                let mut trial = Trial::new(&self.nodes[index], &disk, &event);
+                trial.has_disk = false;
+                events.push((index, trial.described(self.mutation)));
+            }
             match self.mutation {
                 None => self.react(id, event, &mut events),
                 Some(mutation) => {
@@ -239,6 +274,10 @@ impl<'a, P: Checked> Calm<'a, P> {
         let armed = &mut self.armed[id.0 as usize];
         armed.iter().position(|(other, _)| other == timer).map(|at| armed.remove(at)).is_some()
     }
+}
+
+fn ends_wrongly(events: &[(usize, NodeEvent)]) -> bool {
+    events.last().is_some_and(|(_, event)| event.correct.is_some())
 }
 
 /// The reasons why a group does not recover.

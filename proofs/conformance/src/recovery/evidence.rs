@@ -67,7 +67,6 @@ pub struct Recoveries<R: Recovers>(Option<NodeMutation<R::Node>>, PhantomData<fn
 /// A counterexample: a run that ends in a state from which the cluster does not recover.
 struct Dead {
     why: String,
-    trace: Trace,
     file: TraceFile,
 }
 
@@ -129,7 +128,11 @@ impl<R: Recovers> Recoveries<R> {
             last: trace.stem.last().map_or(&trace.initial, |step| &step.state).clone(),
             cycle: None,
         };
-        Box::new(Dead { why: format!("{why} ({})", scope.describe()), trace, file })
+        Box::new(Dead { why: format!("{why} ({})", scope.describe()), file })
+    }
+
+    fn trace(&self, file: &TraceFile) -> Option<Trace> {
+        Some(Conformance::replay(self, file).ok()?.trace)
     }
 }
 
@@ -168,7 +171,7 @@ impl<R: Recovers> Conformance for Recoveries<R> {
         report.figure("dead states", u32::from(searched.is_err()));
         if let Err(dead) = searched {
             report.verdict = Verdict::Violated;
-            (report.divergence, report.trace) = (Some(dead.why), Some(dead.trace));
+            (report.divergence, report.trace) = (Some(dead.why.into()), self.trace(&dead.file));
             report.file = Some(dead.file);
         } else if options.interrupt.load(Ordering::Relaxed) {
             report.verdict = Verdict::Truncated;
@@ -193,9 +196,9 @@ impl<R: Recovers> Conformance for Recoveries<R> {
             .recovery(scope.ok_or_else(|| stale("the trace's bounds describe no valid cluster"))?);
         let runs = Runs(&recovery);
         let path = replay_path(&runs, file)?;
-        let why = runs.explain(path.last());
+        let why = runs.explain(path.last()).map(Into::into);
         let verdict = if why.is_some() { Verdict::Violated } else { Verdict::Holds };
-        Ok(Replayed { verdict, trace: runs.trace(&path.steps), why })
+        Ok(Replayed { verdict, trace: runs.annotated(&path.steps), why })
     }
 }
 
@@ -211,7 +214,8 @@ impl<R: Recovers> Seeded for Recoveries<R> {
             Ok(_) => Fate::survived(format!("{} states", counts.states)),
             Err(dead) => {
                 let file = TraceFile { bug: Some(slug.to_owned()), ..dead.file };
-                Fate::killed(CHECK.to_owned(), Some(dead.trace), Some(file))
+                let fate = Fate::killed(CHECK, CHECK.to_owned(), self.trace(&file), Some(file));
+                Fate { reason: Some(dead.why.into()), ..fate }
             }
         }
     }

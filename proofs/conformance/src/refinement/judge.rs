@@ -4,13 +4,14 @@ use bisim_models::common::Spec;
 use stateright::Expectation;
 
 use super::coverage::Pair;
-use super::edge::{check_edge, names};
+use super::edge::{check_edge, is_ambiguous, lacks};
 use super::search::Search;
 use super::{
     ConcreteAction, ConcreteState, Divergence, Failure, Mismatch, RefinedPath, Refinement,
 };
 use crate::checker::fingerprint_with_sets;
 use crate::explorer::{Id, step_to};
+use crate::report::Reason;
 
 impl<R: Refinement> Search<'_, R> {
     fn path(&self, id: Id, edge: Option<(ConcreteAction<R>, ConcreteState<R>)>) -> RefinedPath<R> {
@@ -25,7 +26,7 @@ impl<R: Refinement> Search<'_, R> {
         id: Id,
         edge: Option<(ConcreteAction<R>, ConcreteState<R>)>,
         failure: Failure,
-        explanation: String,
+        explanation: Reason,
     ) {
         self.answer.divergences += 1;
         if self.answer.divergence.is_none() {
@@ -83,7 +84,7 @@ impl<R: Refinement> Search<'_, R> {
         if self.answer.violation.is_none() {
             self.answer.violation = Some(Divergence {
                 failure: Failure::Property(name),
-                explanation: "the checked system violates this invariant".to_owned(),
+                explanation: Reason::Violates,
                 path: Some(self.path(id, None)),
                 cycle: Vec::new(),
             });
@@ -117,7 +118,7 @@ impl<R: Refinement> Search<'_, R> {
         );
         self.answer.divergence.get_or_insert(Divergence {
             failure: Failure::StutterCycle,
-            explanation,
+            explanation: explanation.into(),
             path: Some(stem),
             cycle,
         });
@@ -129,15 +130,14 @@ impl<R: Refinement> Search<'_, R> {
         if let Some((id, image, place, pair)) = self.pairs.first_gap() {
             let path = self.path(id, None);
             let action = self.images.allowed(image)[place].clone();
-            let named = names(std::slice::from_ref(&action));
+            let actions = std::slice::from_ref(&action);
             let (failure, explanation) = if pair == Pair::Unexplained {
-                let why = "the checked system cannot take that action, even after internal steps";
-                (Failure::Missing, format!("the model allows {named}; {why}"))
+                let state = self.refinement.map(path.last());
+                (Failure::Missing, lacks(self.refinement.specification(), &state, actions))
             } else {
                 let classes = self.pairs.names_of_applying(self.refinement, path.last(), &action);
-                let classes = classes.join("\" and \"");
-                let why = format!("several exception classes excuse the missing action {named}");
-                (Failure::Ambiguous, format!("{why}: \"{classes}\""))
+                let why = format!("{}: \"{}\"", is_ambiguous(actions), classes.join("\" and \""));
+                (Failure::Ambiguous, why.into())
             };
             let path = Some(path);
             self.answer.gap = Some(Divergence { failure, explanation, path, cycle: Vec::new() });
@@ -149,7 +149,8 @@ impl<R: Refinement> Search<'_, R> {
             explanation: format!(
                 "the exception class \"{}\" excuses no missing action",
                 class.name
-            ),
+            )
+            .into(),
             path: None,
             cycle: Vec::new(),
         });

@@ -8,6 +8,7 @@ use stateright::Model;
 
 use super::{Failure, Refined};
 use crate::checker::Path;
+use crate::report::{NodeEvent, Reason};
 
 /// A state of the concrete system, which the refinement `R` checks against a model.
 pub type ConcreteState<R> = <<R as Refinement>::Concrete as Model>::State;
@@ -106,6 +107,16 @@ pub trait Refinement: Sized + Send + Sync + 'static {
     fn lane_of(&self, _action: &ConcreteAction<Self>) -> Option<usize> {
         None
     }
+
+    /// Returns `action` as its node sees it, if the concrete system is a cluster of nodes.
+    #[doc(hidden)]
+    fn node_event(
+        &self,
+        _before: &ConcreteState<Self>,
+        _action: &ConcreteAction<Self>,
+    ) -> Option<NodeEvent> {
+        None
+    }
 }
 
 /// An output of the concrete system that disagrees with the model. It is reported as a
@@ -135,8 +146,8 @@ impl Mismatch {
         if holds { Ok(()) } else { Err(Self { check, why: why() }) }
     }
 
-    pub(crate) fn into_failure(self) -> (Failure, String) {
-        (Failure::Property(self.check), self.why)
+    pub(crate) fn into_failure(self) -> (Failure, Reason) {
+        (Failure::Property(self.check), self.why.into())
     }
 }
 

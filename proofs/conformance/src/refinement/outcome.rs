@@ -4,6 +4,7 @@ use std::fmt;
 use std::time::Duration;
 
 use crate::checker::{ActionCount, Cut, Path, Verdict};
+use crate::report::Reason;
 
 /// A way in which a concrete system fails its refinement check against a model.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -61,6 +62,14 @@ impl Failure {
         }
     }
 
+    /// Returns `why` with the name of this failure. A panic speaks for itself.
+    pub(crate) fn with(self, why: Reason) -> Reason {
+        match self {
+            Self::PANIC => why,
+            _ => Reason::Failed { check: self.name(), why: Box::new(why) },
+        }
+    }
+
     /// Returns whether this is a failure of coverage (a model action that the system lacks, or a
     /// faulty declaration of the actions that it may omit), as opposed to a step that the model
     /// forbids.
@@ -81,7 +90,7 @@ pub struct Divergence<S, A> {
     /// The kind of failure.
     pub failure: Failure,
     /// A description of the failure, such as the offending step and the actions that were allowed.
-    pub explanation: String,
+    pub explanation: Reason,
     /// A shortest path to the failure. If a transition fails, it is the last step. `None` for
     /// [`Failure::IdleException`], which no single run shows.
     pub path: Option<Path<S, A>>,

@@ -4,13 +4,13 @@ use std::collections::HashSet;
 
 use stateright::Model;
 
-use super::edge::{allowed, check_edge, names};
+use super::edge::{allowed, check_edge, is_ambiguous, lacks};
 use super::report::{annotated_trace, property};
 use super::{AbstractAction, ConcreteState, Failure, Mismatch, RefinedPath, Refinement};
 use crate::checker::Verdict;
 use crate::evidence::{replay_path, stale, verdict_of};
 use crate::panics::guarded;
-use crate::report::{Replayed, TraceError, TraceFile, to_value};
+use crate::report::{Reason, Replayed, TraceError, TraceFile, to_value};
 
 /// Replays a trace file on the concrete system of `refinement`. The verdict is `Violated` if the
 /// steps still end in the recorded failure, and `Holds` otherwise.
@@ -28,20 +28,20 @@ pub fn replay_refinement<R: Refinement>(
     let named = |failure: &Failure| property(refinement, *failure) == file.property;
     let why = match Failure::OF_A_TRACE.iter().copied().find(named) {
         Some(Failure::Missing) => missing(refinement, path.last(), |classes| classes == 0)
-            .map(|named| format!("the model allows {named}; the system has no such step")),
+            .map(|it| lacks(refinement.specification(), &refinement.map(path.last()), &it)),
         Some(Failure::Ambiguous) => missing(refinement, path.last(), |classes| classes > 1)
-            .map(|named| format!("several exception classes excuse the missing action {named}")),
+            .map(|actions| is_ambiguous(&actions).into()),
         Some(Failure::StutterCycle) => ends_in_stutter_cycle(refinement, &path)
-            .then(|| "the trace ends in a cycle of stutters".to_owned()),
+            .then(|| "the trace ends in a cycle of stutters".into()),
         Some(failure) => first_failure(refinement, &path)
             .filter(|found| (found.0, found.1) == (path.steps.len(), failure))
             .map(|(_, _, why)| why),
         None if file.property.starts_with(Mismatch::PREFIX) => last_mismatch(refinement, &path)
             .filter(|mismatch| file.property.strip_prefix(Mismatch::PREFIX) == Some(mismatch.check))
-            .map(|mismatch| mismatch.why),
+            .map(|mismatch| mismatch.why.into()),
         None => {
             let found = verdict_of(refinement.concrete(), &file.property, path.last())?;
-            (found == Verdict::Violated).then(|| "the system violates this invariant".to_owned())
+            (found == Verdict::Violated).then_some(Reason::Violates)
         }
     };
     Ok(ended(refinement, &path, why))
@@ -57,13 +57,13 @@ fn replay_panic<R: Refinement>(refinement: &R, file: &TraceFile) -> Result<Repla
     let action = offered.into_iter().find(|action| to_value(action) == last);
     let action = action.ok_or_else(|| stale(format!("the step {last} is no longer enabled")))?;
     let edge = guarded(|| refinement.edge(&state, &action));
-    let why = edge.as_ref().err().cloned();
+    let why = edge.as_ref().err().cloned().map(Reason::Text);
     path.steps.push((action, edge.ok().flatten().map_or(state, |(after, _)| after)));
     Ok(ended(refinement, &path, why))
 }
 
 /// Builds the result of replaying `path`: `Violated` if `why` describes a failure, or else `Holds`.
-fn ended<R: Refinement>(refinement: &R, path: &RefinedPath<R>, why: Option<String>) -> Replayed {
+fn ended<R: Refinement>(refinement: &R, path: &RefinedPath<R>, why: Option<Reason>) -> Replayed {
     let verdict = if why.is_some() { Verdict::Violated } else { Verdict::Holds };
     Replayed { verdict, trace: annotated_trace(refinement, path), why }
 }
@@ -80,10 +80,10 @@ fn last_mismatch<R: Refinement>(refinement: &R, path: &RefinedPath<R>) -> Option
 fn first_failure<R: Refinement>(
     refinement: &R,
     path: &RefinedPath<R>,
-) -> Option<(usize, Failure, String)> {
+) -> Option<(usize, Failure, Reason)> {
     let initial = refinement.map(&path.initial);
     if !refinement.specification().init_states().contains(&initial) {
-        let why = "the initial state maps to no initial state of the model".to_owned();
+        let why = "the initial state maps to no initial state of the model".into();
         return Some((0, Failure::Initial, why));
     }
     let mut before = &path.initial;
@@ -124,7 +124,7 @@ fn missing<R: Refinement>(
     refinement: &R,
     state: &ConcreteState<R>,
     wanted: impl Fn(usize) -> bool,
-) -> Option<String> {
+) -> Option<Vec<AbstractAction<R>>> {
     let mut missing = allowed(refinement.specification(), &refinement.map(state));
     let mut seen = HashSet::from([state.clone()]);
     let mut open = vec![state.clone()];
@@ -152,5 +152,5 @@ fn missing<R: Refinement>(
         exceptions.iter().filter(|class| (class.applies)(refinement, state, action)).count()
     };
     missing.retain(|action| wanted(applying(action)));
-    (!missing.is_empty()).then(|| names(&missing))
+    (!missing.is_empty()).then_some(missing)
 }

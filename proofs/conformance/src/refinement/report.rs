@@ -68,7 +68,8 @@ impl<R: Refinement> Claim<'_, R> {
     /// Returns the result for a mutant that the counterexample `failed` has killed, with its trace.
     pub fn killed(&self, failed: &Found<R>) -> Fate {
         let by = format!("{}: {}", self.refinement.name(), failed.failure);
-        Fate::killed(by, self.trace(failed), self.file(failed))
+        let fate = Fate::killed(failed.failure.name(), by, self.trace(failed), self.file(failed));
+        Fate { reason: Some(failed.explanation.clone()), ..fate }
     }
 
     /// Returns the report on whether the model allows every transition of the concrete system.
@@ -123,10 +124,7 @@ impl<R: Refinement> Claim<'_, R> {
     /// Writes the explanation, trace and trace file of `failed`, if any, into `report`.
     pub fn add(&self, report: &mut ConformReport, failed: Option<&Found<R>>) {
         let Some(failed) = failed else { return };
-        report.divergence = Some(match failed.failure {
-            Failure::PANIC => failed.explanation.clone(),
-            failure => format!("{failure}: {}", failed.explanation),
-        });
+        report.divergence = Some(failed.failure.with(failed.explanation.clone()));
         report.trace = self.trace(failed);
         report.file = self.file(failed);
     }
@@ -172,7 +170,8 @@ pub(super) fn annotated_trace<R: Refinement>(refinement: &R, path: &RefinedPath<
                 model.push(model_step(&state, &action, &next));
                 state = next;
             }
-            steps.push(Annotation { model, ..Annotation::default() });
+            let event = guarded(|| refinement.node_event(before, action)).ok().flatten();
+            steps.push(Annotation { model, event, ..Annotation::default() });
             before = after;
         }
         (RunKind::Nodes, steps)

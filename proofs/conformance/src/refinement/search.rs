@@ -130,8 +130,8 @@ impl<'r, R: Refinement> Search<'r, R> {
             let allowed = initial.contains(&self.refinement.map(&state));
             let id = self.visit(fingerprint_with_sets(&state), state, None);
             if let (false, Some(id)) = (allowed, id) {
-                let why = "the initial state maps to no initial state of the model".to_owned();
-                self.diverge(id, None, Failure::Initial, why);
+                let why = "the initial state maps to no initial state of the model";
+                self.diverge(id, None, Failure::Initial, why.into());
             }
         }
     }
@@ -142,7 +142,7 @@ impl<'r, R: Refinement> Search<'r, R> {
         let image = self.images.intern(self.refinement.specification(), &found.image);
         let mut offered = vec![false; self.images.allowed(image).len()];
         for (action, panic) in found.panics {
-            self.diverge(id, Some((action, state.clone())), Failure::PANIC, panic);
+            self.diverge(id, Some((action, state.clone())), Failure::PANIC, panic.into());
         }
         for Edge { action, label, end, mismatch, target } in found.edges {
             let (target, after) = match target {

@@ -7,6 +7,7 @@ use super::swarm::Swarm;
 use super::{Choice, Scheduled, Walk};
 use crate::cluster::{ClusterAction, Envelope, Situation};
 use crate::refinement::{ConcreteAction, ConcreteState, Failure};
+use crate::report::Reason;
 use crate::rng::Rng;
 
 /// The start of a run, up to the step that reached a coverage goal. Later runs can resume from it.
@@ -43,7 +44,7 @@ impl<'r, R: Scheduled> Case<'r, R> {
         situations: &'r [Situation<R::Node>],
         prefix: Option<&Prefix<R>>,
         rng: Rng,
-    ) -> Result<Self, (Failure, String)> {
+    ) -> Result<Self, (Failure, Reason)> {
         let mut walk = Walk::begin(refinement)?;
         let mut swarm = Swarm::new(rng, R::KINDS, R::sites(walk.state()).len());
         if let Some(Prefix { state, actions, held }) = prefix {
@@ -71,7 +72,7 @@ impl<'r, R: Scheduled> Case<'r, R> {
     }
 
     /// Runs `choices` random choices or scheduled faults, and stops at the first failed check.
-    pub(super) fn run(&mut self, choices: u64) -> Result<(), (Failure, String)> {
+    pub(super) fn run(&mut self, choices: u64) -> Result<(), (Failure, Reason)> {
         for _ in 0..choices {
             if let Some(fault) = self.swarm.due() {
                 let is_fault = |action| R::cluster_action(action) == Some(&fault);
@@ -87,7 +88,7 @@ impl<'r, R: Scheduled> Case<'r, R> {
     }
 
     /// Tries actions of `kind` that the current fault settings allow, until one has an effect.
-    fn follow(&mut self, Choice { kind, which }: Choice) -> Result<(), (Failure, String)> {
+    fn follow(&mut self, Choice { kind, which }: Choice) -> Result<(), (Failure, Reason)> {
         let mut candidates = self.offered_by_kind[kind].clone();
         let mut tries = 0;
         while tries < Self::TRIES && !candidates.is_empty() {
@@ -104,7 +105,7 @@ impl<'r, R: Scheduled> Case<'r, R> {
     }
 
     /// Takes `offered[index]` and records the goals reached. Returns whether it had an effect.
-    fn take(&mut self, index: usize) -> Result<bool, (Failure, String)> {
+    fn take(&mut self, index: usize) -> Result<bool, (Failure, Reason)> {
         let action = &self.offered[index];
         let (sites, in_cluster) = (R::sites(self.walk.state()), R::cluster_action(action));
         let found = in_cluster.and_then(|action| action.among(sites, self.situations));

@@ -12,6 +12,7 @@ use crate::refinement::{
     AbstractState, ConcreteAction, ConcreteState, Divergence, Failure, Mismatch, Refinement,
     check_edge,
 };
+use crate::report::Reason;
 
 /// One run in which an implementation and its model advance in lockstep, and each step is checked.
 pub struct Walk<'r, R: Refinement> {
@@ -32,7 +33,7 @@ impl<'r, R: Refinement> Walk<'r, R> {
     ///
     /// # Errors
     /// Fails if the refinement mapping does not map that state to an initial state of the model.
-    pub fn begin(refinement: &'r R) -> Result<Self, (Failure, String)> {
+    pub fn begin(refinement: &'r R) -> Result<Self, (Failure, Reason)> {
         let initial = refinement.concrete().init_states().into_iter().next();
         let state = initial.expect("a cluster has an initial state");
         let image = refinement.map(&state);
@@ -80,7 +81,7 @@ impl<'r, R: Refinement> Walk<'r, R> {
     ///
     /// # Errors
     /// Returns the check that failed and an explanation.
-    pub fn take(&mut self, action: ConcreteAction<R>) -> Result<bool, (Failure, String)> {
+    pub fn take(&mut self, action: ConcreteAction<R>) -> Result<bool, (Failure, Reason)> {
         let refinement = self.refinement;
         heartbeat::beat();
         if let Some(journal) = &self.journal {
@@ -91,7 +92,7 @@ impl<'r, R: Refinement> Walk<'r, R> {
             Ok(None) => return Ok(false),
             Err(panic) => {
                 self.actions.push(action);
-                return Err((Failure::PANIC, panic));
+                return Err((Failure::PANIC, panic.into()));
             }
         };
         let image = refinement.map(&next);
@@ -112,7 +113,7 @@ impl<'r, R: Refinement> Walk<'r, R> {
             Some(property) => {
                 let why =
                     format!("the implementation violates its invariant \"{}\"", property.name);
-                Err((Failure::Property(property.name), why))
+                Err((Failure::Property(property.name), why.into()))
             }
         }
     }

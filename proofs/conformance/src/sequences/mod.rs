@@ -19,7 +19,8 @@ use crate::evidence::{
     from_value, stale,
 };
 use crate::panics;
-use crate::report::{Replayed, RunKind, Trace, TraceError, TraceFile, taken, to_value};
+use crate::refinement::Failure;
+use crate::report::{Annotation, Replayed, RunKind, Trace, TraceError, TraceFile, taken, to_value};
 
 use run::{Path, run};
 pub use run::{Sampled, sample};
@@ -80,6 +81,11 @@ pub trait Sequential: Sized + 'static {
     /// Returns the current state of the model.
     fn state(&self) -> &<Self::Model as Model>::State;
 
+    /// Describes `operation` as the next step of a counterexample. The default has no words.
+    fn sentence(&self, _operation: &Self::Operation) -> Option<String> {
+        None
+    }
+
     /// Applies `operation` to the implementation and the model, and compares them. Returns the
     /// index in `Spec::ACTIONS` of each action that the model took.
     ///
@@ -124,6 +130,26 @@ impl<S: Sequential> Sequences<S> {
         Mutant::new(Evidence::Sampled, check, system)
     }
 
+    /// Returns the trace of `path`. Its operations run again, to be described in their states.
+    fn trace(&self, bounds: &Bounds, path: &Path<S>) -> Trace {
+        let steps = taken(&path.steps, |_| None);
+        let mut trace = Trace::new(Vec::new(), to_value(&path.initial), steps);
+        let (bug, check) = self.bug.unzip();
+        annotations::attach(&mut trace, &|| {
+            let mut both = S::begin(bounds, bug, check).expect("these bounds have made the run");
+            annotations::note_steps(0);
+            let steps = (1..).zip(&path.steps).map(|(number, (operation, _))| {
+                let sentence = both.sentence(operation);
+                annotations::note_steps(number);
+                _ = panics::guarded(|| both.take(operation));
+                let deviation = annotations::deviations().pop().map(|it| it.instead);
+                Annotation { sentence, deviation, ..Annotation::default() }
+            });
+            (RunKind::Operations, steps.collect())
+        });
+        trace
+    }
+
     /// Replays the operations of a trace file, with only the check that the file names.
     fn replayed(&self, file: &TraceFile) -> Result<Replayed, TraceError> {
         let only = S::CHECKS.iter().copied().find(|check| *check == file.property);
@@ -141,8 +167,8 @@ impl<S: Sequential> Sequences<S> {
             return Err(stale("the model's states differ from those in the trace file"));
         }
         let verdict = if failed.is_some() { Verdict::Violated } else { Verdict::Holds };
-        let why = failed.map(|failed| failed.why);
-        Ok(Replayed { why, ..Replayed::new(verdict, trace::<S>(&path)) })
+        let why = failed.map(|failed| failed.why.into());
+        Ok(Replayed { why, ..Replayed::new(verdict, self.trace(&file.params, &path)) })
     }
 }
 
@@ -178,8 +204,9 @@ impl<S: Sequential> Conformance for Sequences<S> {
         }
         if let Some((bounds, path, failed)) = &seen.failed {
             report.verdict = Verdict::Violated;
-            report.divergence = Some(failed.to_string());
-            report.trace = Some(trace::<S>(path));
+            report.divergence =
+                Some(Failure::Property(failed.check).with(failed.why.clone().into()));
+            report.trace = Some(self.trace(bounds, path));
             report.file = Some(file::<S>(bounds, path, failed, None));
         }
         vec![report]
@@ -205,7 +232,9 @@ impl<S: Sequential> Seeded for Sequences<S> {
             None => Fate::survived(format!("{} cases", seen.cases)),
             Some((bounds, path, failed)) => {
                 let file = file::<S>(bounds, path, failed, Some(slug));
-                Fate::killed(failed.to_string(), Some(trace::<S>(path)), Some(file))
+                let (by, trace) = (failed.to_string(), self.trace(bounds, path));
+                let fate = Fate::killed(failed.check, by, Some(trace), Some(file));
+                Fate { reason: Some(failed.why.clone().into()), ..fate }
             }
         }
     }
@@ -213,12 +242,6 @@ impl<S: Sequential> Seeded for Sequences<S> {
     fn replay(&self, file: &TraceFile) -> Result<Replayed, TraceError> {
         self.replayed(file)
     }
-}
-
-fn trace<S: Sequential>(path: &Path<S>) -> Trace {
-    let mut trace = Trace::new(Vec::new(), to_value(&path.initial), taken(&path.steps, |_| None));
-    annotations::attach(&mut trace, &|| (RunKind::Operations, Vec::new()));
-    trace
 }
 
 fn file<S: Sequential>(

@@ -9,6 +9,10 @@ use bisim::store::{LeaseId, Timer};
 use super::{Invariants, Micros, Observer, Rng, SECOND, Simulated, View, Workload};
 use crate::cluster::{Checked, Role};
 
+/// The beginning of the failure in which two clients hold what only one may hold.
+#[doc(hidden)]
+pub const TWO_HOLDERS: &str = "two clients hold";
+
 /// Returns the range of durations, in microseconds, of a timer in a simulation of leases. The
 /// server keeps a lease for 1 s. Clocks can differ by a fifth, so a client relies on it for 800 ms.
 pub fn lease_timer(timer: &Role<Timer, LeaseId>) -> RangeInclusive<Micros> {
@@ -232,7 +236,7 @@ impl<L: Local> Invariants<L::Node> for Watch<L> {
         let awake: Vec<_> = awake.map(|(id, _)| id.to_string()).collect();
         match awake.len() {
             0 | 1 => Ok(()),
-            _ => Err(format!("two clients hold {held}: {}", awake.join(" and "))),
+            _ => Err(format!("{TWO_HOLDERS} {held}: {}", awake.join(" and "))),
         }
     }
 

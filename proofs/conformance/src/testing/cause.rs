@@ -28,9 +28,7 @@ pub(super) enum Phase {
 /// values are left out: numbers, single letters, and everything in quotes or brackets.
 pub(crate) fn origin_of(why: &str) -> String {
     let line = why.lines().next().unwrap_or_default();
-    if let Some((location, _)) =
-        line.strip_prefix("panicked at ").and_then(|it| it.split_once(": "))
-    {
+    if let Some(location) = line.split_whitespace().find(|word| is_location(word)) {
         return location.to_owned();
     }
     let (mut prose, mut depth, mut is_quoted) = (String::new(), 0_usize, false);
@@ -50,6 +48,14 @@ pub(crate) fn origin_of(why: &str) -> String {
     // Ignore plural endings, because shrinking may turn "2 jobs" into "1 job".
     let words: BTreeSet<_> = words.map(|word| word.trim_end_matches('s')).collect();
     Vec::from_iter(words).join(" ")
+}
+
+/// Returns whether `word` has the form `FILE.EXTENSION:LINE:COLUMN:`, as the location of a panic.
+fn is_location(word: &str) -> bool {
+    let ending = word.rsplit_once('.').map(|(_, ending)| Vec::from_iter(ending.split(':')));
+    matches!(ending.as_deref(), Some([extension, line, column, ""])
+        if extension.starts_with(char::is_alphabetic)
+            && [line, column].iter().all(|number| number.parse::<u32>().is_ok()))
 }
 
 #[cfg(test)]

@@ -12,7 +12,7 @@ use super::runs::System;
 use super::{Report, Test};
 use crate::checker::{Options, Verdict};
 use crate::cluster::{Checked, Cluster, ClusterAction, ClusterState, Network};
-use crate::refinement::{Failure, LabelledEnd, MOST_STATES, Mismatch, Refinement, refine};
+use crate::refinement::{LabelledEnd, MOST_STATES, Mismatch, Refinement, refine};
 use crate::report::count;
 
 /// Checks every reachable transition of the cluster in `claim` against its model.
@@ -47,10 +47,7 @@ where
         let mut trace = System::trace(&&**claim, 0, &actions);
         trace.cycle = trace.stem.split_off(stem.len());
         report.trace = Some(trace);
-        let why = match found.failure {
-            Failure::PANIC => found.explanation,
-            failure => format!("{failure}: {}", found.explanation),
-        };
+        let why = found.failure.with(found.explanation).to_string();
         return report.ended(Verdict::Violated, why);
     }
     if outcome.cut.is_some() {

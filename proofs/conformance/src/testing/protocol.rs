@@ -14,6 +14,7 @@ use super::runs::{Seen, System, states_after};
 use crate::cluster::{Checked, Cluster, ClusterAction, ClusterState, Network};
 use crate::nodes::{kind_of, kinds};
 use crate::refinement::{Failure, LabelledEnd, Refinement};
+use crate::report::Reason;
 use crate::report::Trace;
 use crate::sampling::Walk;
 
@@ -70,11 +71,12 @@ pub(super) struct Mapped<P: Checked, N: Network<P::Message>, M: Model> {
 }
 
 /// Returns the message for a divergence, and records the failed check in `seen` for shrinking.
-fn diverged(seen: &mut Seen, (failure, why): (Failure, String)) -> String {
+fn diverged(seen: &mut Seen, (failure, why): (Failure, Reason)) -> String {
+    let why = failure.with(why).to_string();
     match failure {
         // Record no check name for a panic, so that shrinking identifies it by its location.
         Failure::PANIC => why,
-        _ => seen.fail(failure.name(), format!("{failure}: {why}")),
+        _ => seen.fail(failure.name(), why),
     }
 }
 

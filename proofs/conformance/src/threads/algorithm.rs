@@ -11,6 +11,7 @@ use proptest::prelude::{BoxedStrategy, Strategy};
 use proptest::sample::select;
 
 use super::{ActionOf, Group, Loom, Runtime, Scenario, ScenarioOf, Setup, Shuttle, StateOf, Step};
+use crate::report::Reason;
 
 /// A concurrent algorithm: its model, the calls that threads make, and the scenarios that are run.
 pub trait Algorithm: Sized + Send + Sync + 'static {
@@ -201,8 +202,8 @@ impl<A: Algorithm> At<'_, A> {
     ///
     /// # Errors
     /// If the step is not part of any call.
-    pub fn call(&self) -> Result<A::Call, String> {
-        self.call.ok_or_else(|| "a step outside of any call".to_owned())
+    pub fn call(&self) -> Result<A::Call, Reason> {
+        self.call.ok_or_else(|| "a step outside of any call".into())
     }
 }
 
@@ -219,7 +220,7 @@ pub trait Mapping<A: Algorithm>: Default + Send + 'static {
     ///
     /// # Errors
     /// If the step has no counterpart in the model, or read a value that the model does not have.
-    fn actions(&mut self, at: &At<'_, A>, step: &A::Step) -> Result<Vec<ActionOf<A>>, String>;
+    fn actions(&mut self, at: &At<'_, A>, step: &A::Step) -> Result<Vec<ActionOf<A>>, Reason>;
 
     /// Maps the last attempt of a call whose deadline has passed, if the model lets such a call
     /// give up without one. Returns `None` for any other step, as by default.
@@ -242,7 +243,7 @@ pub trait Mapping<A: Algorithm>: Default + Send + 'static {
     ///
     /// # Errors
     /// Returns a description of the difference.
-    fn agrees(&mut self, _at: &At<'_, A>, _step: &A::Step) -> Result<(), String> {
+    fn agrees(&mut self, _at: &At<'_, A>, _step: &A::Step) -> Result<(), Reason> {
         Ok(())
     }
 
@@ -266,7 +267,7 @@ pub trait Mapping<A: Algorithm>: Default + Send + 'static {
         _at: &At<'_, A>,
         _last: Option<&(StateOf<A>, ActionOf<A>)>,
         _outcome: A::Outcome,
-    ) -> Result<(), String> {
+    ) -> Result<(), Reason> {
         Ok(())
     }
 }
@@ -277,8 +278,8 @@ pub trait Mapping<A: Algorithm>: Default + Send + 'static {
 pub struct Unmapped;
 
 impl<A: Algorithm> Mapping<A> for Unmapped {
-    fn actions(&mut self, _at: &At<'_, A>, _step: &A::Step) -> Result<Vec<ActionOf<A>>, String> {
-        Err("the code is not compared with a model".to_owned())
+    fn actions(&mut self, _at: &At<'_, A>, _step: &A::Step) -> Result<Vec<ActionOf<A>>, Reason> {
+        Err("the code is not compared with a model".into())
     }
 }
 

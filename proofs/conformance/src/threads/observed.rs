@@ -6,13 +6,13 @@ pub use bisim::channel::{Note as Noted, Seen as ChannelSeen, Step as ChannelStep
 pub use bisim::sync::{AtomicStep as Atomic, Operation};
 use serde_json::{Value, json};
 
-use crate::report::to_value;
+use crate::report::{Reason, to_value};
 
 /// Checks that the threads asleep on the step's atomic are those in `model`, which must be sorted.
 ///
 /// # Errors
-/// Returns a message that shows both values if they differ.
-pub fn same_sleepers(step: &Atomic, model: impl IntoIterator<Item = usize>) -> Result<(), String> {
+/// Returns both values if they differ.
+pub fn same_sleepers(step: &Atomic, model: impl IntoIterator<Item = usize>) -> Result<(), Reason> {
     let (mut code, model) = (step.sleepers.clone(), model.into_iter().collect::<Vec<_>>());
     code.sort_unstable();
     same("the sleepers are", code, model)
@@ -22,12 +22,13 @@ pub fn same_sleepers(step: &Atomic, model: impl IntoIterator<Item = usize>) -> R
 /// the error message, as in "the word is".
 ///
 /// # Errors
-/// Returns a message that shows both values if they differ.
-pub fn same<T: PartialEq + Debug>(what: &str, code: T, model: T) -> Result<(), String> {
+/// Returns both values if they differ.
+pub fn same<T: PartialEq + Debug>(what: &str, code: T, model: T) -> Result<(), Reason> {
     if code == model {
         return Ok(());
     }
-    Err(format!("{what} {code:?}, in the model {model:?}"))
+    let (code, model) = (format!("{code:?}"), format!("{model:?}"));
+    Err(Reason::Values { what: what.to_owned(), code, model })
 }
 
 /// A step of a thread, as recorded under loom or shuttle. The critical sections of timers are not

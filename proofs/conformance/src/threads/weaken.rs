@@ -131,8 +131,7 @@ fn gone(target: &'static str, survivors: &[Survivor], orderings: &[Ordered]) -> 
     let report = |(site, _): &Survivor| {
         let mut report = report(target, site);
         report.verdict = Verdict::Violated;
-        report.divergence =
-            Some("`SURVIVORS` lists an ordering that the code does not use".to_owned());
+        report.divergence = Some("`SURVIVORS` lists an ordering that the code does not use".into());
         report
     };
     gone.map(report).collect()
@@ -144,7 +143,7 @@ fn judge(report: &mut ConformReport, seen: Weakened, known: Option<&Survivor>) {
         report.verdict = Verdict::Violated;
         report.divergence = Some(format!(
             "the code fails even with its own orderings, so fix that first: {error}, in {scenario}"
-        ));
+        ).into());
         return;
     }
     match (seen.killed, known) {
@@ -161,12 +160,12 @@ fn judge(report: &mut ConformReport, seen: Weakened, known: Option<&Survivor>) {
         (Some(_), Some(_)) => {
             report.verdict = Verdict::Violated;
             let why = "weakening this ordering fails a test: remove it from `SURVIVORS`";
-            report.divergence = Some(why.to_owned());
+            report.divergence = Some(why.into());
         }
         (None, None) => {
             report.verdict = Verdict::Violated;
             let why = "no test needs this ordering: add a scenario, or list it in `SURVIVORS`";
-            report.divergence = Some(why.to_owned());
+            report.divergence = Some(why.into());
         }
     }
 }

@@ -49,14 +49,14 @@ fn build() -> Result<PathBuf> {
     let bugs = of_rules.chain(bug_list.lines().filter_map(known_bugs::slug));
     let runs = traces::run(&bisim, &work.join("traces"), bugs)?;
     let mut chapters = book.chapters(&|rule| panes::below(rule, &runs))?;
-    let counterexamples = traces::pages(&runs, &chapters)?;
+    let has_playground = playground::can_build();
+    let counterexamples = traces::pages(&runs, &chapters, (known_bugs::PAGE, has_playground))?;
     let text = known_bugs::with_details(&bug_list, &runs);
     chapters.push(Chapter { path: known_bugs::PAGE.to_owned(), text, targets: Vec::new() });
     let markdown = work.join("src");
     if markdown.exists() {
         fs::remove_dir_all(&markdown)?;
     }
-    let has_playground = playground::can_build();
     let linked = pages::write(&root, chapters, &markdown, has_playground)?;
     write(&work.join("book.toml"), include_str!("book.toml"))?;
     write(&work.join("book.css"), include_str!("book.css"))?;

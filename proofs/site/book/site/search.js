@@ -1,7 +1,7 @@
 // Lets the search find "wake-up" for "wakeup". mdBook's index splits each word at its hyphens.
 "use strict";
 
-/** @typedef {{ref: string}} Result */
+/** @typedef {{ref: string, score: number}} Result */
 /** @typedef {(query: string, options: object) => Result[]} Search */
 
 {
@@ -18,8 +18,10 @@
       }
       return word;
     });
-    // The results for the query as it was typed come first.
-    const results = [query, split].flatMap((it) => search.call(this, it, options));
+    // Whole words come before those that only begin with the query, as "abandon" does with "ABA".
+    const results = [false, true].flatMap((expand) => [query, split]
+      .flatMap((it) => search.call(this, it, { ...options, expand }))
+      .sort((one, other) => other.score - one.score));
     return [...new Map(results.map((result) => [result.ref, result])).values()];
   };
 }

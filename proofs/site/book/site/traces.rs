@@ -6,11 +6,11 @@ use std::process::{Command, Stdio};
 use std::sync::Mutex;
 use std::{fs, thread};
 
-use bisim_book::Chapter;
+use bisim_book::{Chapter, playground};
 use serde::Deserialize;
 
 use crate::html::{THEME, anchor, escape, to_root};
-use crate::{Result, known_bugs, write};
+use crate::{Result, write};
 
 /// The run of each bug, by its slug.
 pub(crate) type Runs = BTreeMap<String, Run>;
@@ -26,7 +26,7 @@ pub(crate) struct Run {
     pub(crate) record: String,
     pub(crate) model_only: bool,
     pub(crate) mutants: Vec<Mutant>,
-    /// The page that plays its counterexamples.
+    /// The page that plays its counterexample.
     #[serde(skip)]
     player: PathBuf,
 }
@@ -110,24 +110,46 @@ impl Run {
     }
 }
 
-/// Returns the path and the text of each bug's page, which links back to the places that show it.
-pub(crate) fn pages(runs: &Runs, chapters: &[Chapter]) -> Result<Vec<(String, String)>> {
+/// Returns the path and the text of each bug's page. It links to its chapter, to the rules that
+/// show it with their puzzles, and to its entry in the page `list`.
+pub(crate) fn pages(
+    runs: &Runs,
+    chapters: &[Chapter],
+    (list, has_playground): (&str, bool),
+) -> Result<Vec<(String, String)>> {
     let page_of = |(slug, run): (&String, &Run)| {
         let (path, mut links) = (page(slug), String::new());
         let mut link = |markdown: &str, anchor: &str, text: &str| {
             let address =
                 format!("{}{}#{anchor}", to_root(&path), markdown.replace(".md", ".html"));
-            links += &format!(r#"<a href="{address}" target="_top">← {}</a> &emsp;"#, escape(text));
+            links += &format!(r#"<a href="{address}" target="_top">{}</a> &emsp;"#, escape(text));
         };
+        let mut player = fs::read_to_string(&run.player)?;
         for chapter in chapters {
-            let sections = chapter.text.split("\n### ").filter(|section| section.contains(&path));
-            for title in sections.filter_map(|section| section.lines().next()) {
-                link(&chapter.path, &anchor(title), &title.replace('`', ""));
+            // A page on its own can only name its chapter.
+            let named = format!(",\"Chapter: {}\"", chapter.path);
+            if player.contains(&named) {
+                player = player.replace(&named, "");
+                link(&chapter.path, "", "← Chapter");
+            }
+            for section in chapter.text.split("\n### ").filter(|section| section.contains(&path)) {
+                let title = section.lines().next().unwrap_or_default();
+                link(&chapter.path, &anchor(title), &format!("← {}", title.replace('`', "")));
+                for (goal, anchor) in section.lines().filter_map(puzzle).filter(|_| has_playground)
+                {
+                    link(playground::PAGE, anchor, &format!("Puzzle: {goal}"));
+                }
             }
         }
-        link(known_bugs::PAGE, slug, "Known bugs");
+        link(list, slug, "← Known bugs");
         let header = format!("{THEME}<header><p id=\"links\">{links}</p>");
-        Ok((path, fs::read_to_string(&run.player)?.replacen("<header>", &header, 1)))
+        Ok((path, player.replacen("<header>", &header, 1)))
     };
     runs.iter().map(page_of).collect()
+}
+
+/// Returns the goal and the anchor of the puzzle that a line of a chapter links to, if it does.
+fn puzzle(line: &str) -> Option<(&str, &str)> {
+    let (goal, rest) = line.strip_prefix("- Puzzle: [")?.split_once("](../playground.md#")?;
+    Some((goal, rest.split_once(')')?.0))
 }

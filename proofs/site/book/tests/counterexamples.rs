@@ -28,14 +28,24 @@ fn lack(page: &str, runs: &[Value]) -> Option<&'static str> {
     let steps = runs.iter().filter_map(|run| run["steps"].as_array()).flatten();
     let mut titles =
         steps.filter_map(|step| Some(step["title"].as_str()?.trim_start_matches("▶ ")));
-    let is_worded = titles.all(|title| title.starts_with(char::is_lowercase));
+    let is_raw = |word: &str| {
+        let is_call = |(at, _)| word[..at].ends_with(char::is_alphanumeric);
+        word.contains(['=', '{']) || word.match_indices('(').any(is_call)
+    };
+    let is_worded =
+        titles.all(|it| it.starts_with(char::is_lowercase) && !it.split(' ').any(is_raw));
+    let has_steps = runs[0]["steps"] != Value::Array(Vec::new());
     let parts = [
-        ("a step's sentence in proofs/src/cli/lesson/steps.toml", is_worded),
-        ("a wrong or a missing step", is_marked || ends[0].contains("Cause: ")),
-        ("a rule, or the correct step", has_rule || ends[0].contains("Correct: ")),
-        ("the harm of each run", ends.iter().all(|end| end.contains("Harm: "))),
+        ("a single run", runs.len() == 1),
+        ("a step's sentence in the target's words.rs", is_worded),
+        (
+            "a wrong or a missing step",
+            !has_steps || is_marked != ends[0].contains("Missing step: "),
+        ),
+        ("a rule, or the correct step", has_rule || is_marked || ends[0].contains("Correct: ")),
+        ("its harm", runs[0]["text"].to_string().contains("\"Harm: ")),
         ("an end in plain words", ends.iter().all(is_plain)),
-        ("a link to its rule", page.contains("/docs/algorithms/") == has_rule),
+        ("a link to its chapter", page.contains("← Chapter")),
         ("a link to the known bugs", page.contains("/docs/known-bugs.html#")),
     ];
     parts.into_iter().find(|(_, is_there)| !is_there).map(|(part, _)| part)
@@ -48,7 +58,7 @@ pub(crate) fn explain_themselves() -> Result<(), Failed> {
         let page = fs::read_to_string(&path)?;
         let (head, data) = page.split_once("id=\"data\">").ok_or("a page has no data")?;
         let data: Value = serde_json::from_str(data.split("</script>").next().unwrap_or_default())?;
-        // A bug without a trace has an empty page, to which nothing links.
+        // A bug without a mutant has an empty page, to which nothing links.
         if let Some(runs) = data["runs"].as_array().filter(|runs| !runs.is_empty()) {
             checked += 1;
             faults.extend(lack(head, runs).map(|part| format!("{} lacks {part}", path.display())));

@@ -1,9 +1,10 @@
 //! The code's own steps in words, with one phrase for each kind of operation.
 
 use serde::Deserialize as _;
+use serde_json::Value;
 
 use crate::report::{TraceStep, brief};
-use crate::shared::sentences::{stays_awake, timeout};
+use crate::shared::sentences::{listed, stays_awake, timeout};
 use crate::threads::{ChannelStep, Operation};
 
 /// Returns the predicate that describes the beginning or the end of a call, if `step` is one.
@@ -11,9 +12,9 @@ pub(super) fn of_call(step: &TraceStep) -> Option<String> {
     // A system may report a step of its own that is named `Begin`, but that changes no call.
     step.changed.iter().find(|change| change.path.starts_with("calls"))?;
     match (step.action.get("Begin"), step.action.get("End")) {
-        (Some(call), _) => Some(format!("calls {}", brief(call))),
+        (Some(call), _) => Some(format!("calls {}", plain(call))),
         (_, Some(result)) if result.is_null() => Some("returns".to_owned()),
-        (_, result) => Some(format!("returns {}", brief(result?))),
+        (_, result) => Some(format!("returns {}", plain(result?))),
     }
 }
 
@@ -23,8 +24,30 @@ pub(super) fn of_step(step: &TraceStep, object: Option<&str>, lanes: &[String]) 
         (Ok(Operation::Wake { woken }), _, _) if woken == step.lane => "wakes up spuriously".into(),
         (Ok(operation), _, Some(word)) if word != "channel" => atomic(operation, word, lanes),
         // The timers have a step `Close` too, which has no object.
-        (_, Ok(ChannelStep::Close), None) | (_, Err(_), _) => format!("reports {}", step.title()),
+        (_, Ok(ChannelStep::Close), None) | (_, Err(_), _) => {
+            format!("reports {}", plain(&step.action))
+        }
         (_, Ok(section), _) => critical_section(section),
+    }
+}
+
+/// Formats a call, a result or a reported step by its name and its values, as in `Acquire with 2`.
+fn plain(value: &Value) -> String {
+    match value {
+        Value::Object(fields) => {
+            let field =
+                |(name, inner): (&String, &Value)| match name.starts_with(char::is_uppercase) {
+                    true if inner.is_null() => name.clone(),
+                    true => format!("{name} with {}", plain(inner)),
+                    false => format!("{name} {}", plain(inner)),
+                };
+            listed(&Vec::from_iter(fields.iter().map(field)))
+        }
+        Value::Array(items) if !items.is_empty() => {
+            listed(&Vec::from_iter(items.iter().map(plain)))
+        }
+        Value::Array(_) | Value::Null => "none".to_owned(),
+        _ => brief(value),
     }
 }
 

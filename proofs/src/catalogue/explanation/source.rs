@@ -30,14 +30,14 @@ pub struct SourceLine {
 }
 
 impl SourceLine {
-    pub(super) fn at(location: &Location<'_>) -> Self {
+    pub(crate) fn at(location: &Location<'_>) -> Self {
         Self { file: plain(location.file()), number: location.line() as usize }
     }
 
-    /// Parses a text that begins with `FILE:LINE:`.
-    pub(super) fn parse(text: &str) -> Option<Self> {
-        let mut parts = text.split(':');
-        Some(Self { file: parts.next()?.to_owned(), number: parts.next()?.parse().ok()? })
+    /// Parses a word that begins with `FILE.rs:LINE`, as the location of a panic does.
+    pub(super) fn parse(word: &str) -> Option<Self> {
+        let (stem, rest) = word.split_once(".rs:")?;
+        Some(Self { file: format!("{stem}.rs"), number: rest.split(':').next()?.parse().ok()? })
     }
 
     /// Returns the location without its folders. A `mod.rs` keeps the last one.
@@ -48,7 +48,7 @@ impl SourceLine {
     }
 
     /// Returns the location, followed by the text of the line if the source is at hand.
-    pub(super) fn quoted(&self) -> String {
+    pub(crate) fn quoted(&self) -> String {
         let text = self.lines_up_to_here().and_then(|mut lines| lines.pop());
         let text = text.map(|text| format!(": {text}")).unwrap_or_default();
         format!("{}:{}{text}", self.file, self.number)

@@ -7,6 +7,7 @@
 use bisim_models::channel::blocking_queue::{Action, State, ThreadId};
 use serde::{Deserialize, Serialize};
 
+use crate::report::Reason;
 use crate::threads::Operation::{Load, Look, Swap};
 use crate::threads::{At, Atomic, Mapping, same};
 
@@ -36,7 +37,7 @@ pub(crate) struct QueueMapping {
 }
 
 /// Compares the count of a condition variable with the waiting producers or consumers of the model.
-fn same_waiters(at: &At<'_, QueueAlgorithm>, object: usize, count: u32) -> Result<(), String> {
+fn same_waiters(at: &At<'_, QueueAlgorithm>, object: usize, count: u32) -> Result<(), Reason> {
     let kind = if object == NOT_FULL { Call::Put } else { Call::Get };
     let waiters = at.state.wait_set.iter().filter(|t| at.scenario.calls[*t].contains(&kind));
     same("the waiters are", count as usize, waiters.count())
@@ -47,7 +48,7 @@ impl Mapping<QueueAlgorithm> for QueueMapping {
         &mut self,
         at: &At<'_, QueueAlgorithm>,
         step: &Atomic,
-    ) -> Result<Vec<Action>, String> {
+    ) -> Result<Vec<Action>, Reason> {
         let thread = at.number();
         let notified = match (step.object, step.operation) {
             (NOT_FULL | NOT_EMPTY, Swap { old, new }) if new > old => {
@@ -67,7 +68,7 @@ impl Mapping<QueueAlgorithm> for QueueMapping {
         }])
     }
 
-    fn agrees(&mut self, at: &At<'_, QueueAlgorithm>, step: &Atomic) -> Result<(), String> {
+    fn agrees(&mut self, at: &At<'_, QueueAlgorithm>, step: &Atomic) -> Result<(), Reason> {
         match (step.object, step.operation) {
             // Skip a decrement: the model removes the waiter only at the signal that follows.
             (_, Swap { old, new }) if new < old => Ok(()),
@@ -81,7 +82,7 @@ impl Mapping<QueueAlgorithm> for QueueMapping {
         at: &At<'_, QueueAlgorithm>,
         last: Option<&(State, Action)>,
         value: ThreadId,
-    ) -> Result<(), String> {
+    ) -> Result<(), Reason> {
         let (before, action) = last.ok_or("the call has taken no action")?;
         match action {
             Action::Put { .. } => {

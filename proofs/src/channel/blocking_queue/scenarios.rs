@@ -7,7 +7,8 @@ use serde::{Deserialize, Serialize};
 
 use super::mapping::{Call, QueueAlgorithm, QueueMapping};
 use crate::threads::{
-    Algorithm, Atomic, Compared, Group, Loom, Samples, Scenario, Setup, Shuttle, System, Tell,
+    Algorithm, Atomic, Check, Compared, Group, Loom, Samples, Scenario, Setup, Shuttle, System,
+    Tell,
 };
 
 /// The capacity of the buffer.
@@ -95,7 +96,7 @@ pub(super) fn each_value_once(results: &[(Call, ThreadId)]) -> Result<(), String
     if put == received {
         Ok(())
     } else {
-        Err(format!("values: {put:?} put, {received:?} received"))
+        Err(Check::Values.fails(format_args!("{put:?} put, {received:?} received")))
     }
 }
 

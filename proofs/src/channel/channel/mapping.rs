@@ -9,6 +9,7 @@ use bisim_models::channel::channel::{Action, Outcome, Pc, State, outcome};
 use bisim_models::common::Spec;
 use proptest::prelude::BoxedStrategy;
 
+use crate::report::Reason;
 use crate::threads::{At, ChannelSeen, ChannelStep, Mapping, Noted, same};
 
 /// A model of the library's channel: `Channel`, or `Rendezvous` for an unbuffered one.
@@ -62,7 +63,7 @@ pub(super) fn action_of(thread: u8, step: ChannelStep) -> Action {
 }
 
 /// Compares the channel after a step with the model's.
-pub(super) fn agrees(noted: &Noted, state: &State) -> Result<(), String> {
+pub(super) fn agrees(noted: &Noted, state: &State) -> Result<(), Reason> {
     noted.seen.map_or(Ok(()), |code| same("the channel is", code, seen(state)))
 }
 
@@ -71,11 +72,11 @@ impl<M: Buffered> Mapping<ChannelAlgorithm<M>> for ChannelMapping {
         &mut self,
         at: &At<'_, ChannelAlgorithm<M>>,
         noted: &Noted,
-    ) -> Result<Vec<Action>, String> {
+    ) -> Result<Vec<Action>, Reason> {
         Ok(vec![action_of(at.number(), noted.step)])
     }
 
-    fn agrees(&mut self, at: &At<'_, ChannelAlgorithm<M>>, noted: &Noted) -> Result<(), String> {
+    fn agrees(&mut self, at: &At<'_, ChannelAlgorithm<M>>, noted: &Noted) -> Result<(), Reason> {
         agrees(noted, at.state)
     }
 
@@ -84,7 +85,7 @@ impl<M: Buffered> Mapping<ChannelAlgorithm<M>> for ChannelMapping {
         at: &At<'_, ChannelAlgorithm<M>>,
         last: Option<&(State, Action)>,
         code: Outcome,
-    ) -> Result<(), String> {
+    ) -> Result<(), Reason> {
         same("the thread is", Pc::Idle, at.state.threads[at.thread].pc)?;
         let model = last.and_then(|(before, action)| outcome(before, action));
         same("the call returned", Some(code), model)

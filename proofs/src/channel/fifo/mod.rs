@@ -2,6 +2,7 @@
 
 mod bugs;
 mod mapping;
+mod words;
 
 use bisim_models::channel::fifo::Fifo;
 
@@ -10,7 +11,7 @@ use crate::shared::entry::Entry;
 
 pub use mapping::{ChannelRefinesFifo, Wired};
 
-pub(crate) const ENTRY: Entry = Entry::new(target);
+pub(crate) const ENTRY: Entry = Entry::new(target).with_rewording(words::reword);
 
 /// Returns the target: its model, its conformance checks and its seeded bugs.
 pub fn target() -> Target {

@@ -7,7 +7,7 @@ use crate::channel::channel::bugs::{CapacityOffByOne, Varied};
 use crate::channel::channel::{Call, ChannelAlgorithm, Values, on};
 use crate::checker::{Mutation, step_with};
 use crate::evidence::{Bug, explored, known};
-use crate::threads::interleaved;
+use crate::threads::{Check, interleaved};
 
 pub(super) fn bugs() -> Vec<Bug> {
     vec![send_returns_early()]
@@ -31,6 +31,6 @@ fn send_returns_early() -> Bug {
         .source("Go memory model, Channel communication")
         .killed_by([
             explored(model, "a send completes only with its receive"),
-            code.failing("values"),
+            code.failing(Check::Values),
         ])
 }

@@ -9,7 +9,7 @@ use super::scenarios::{ShuttleHandles, Token};
 use super::{Call, Capacities, Handles, Selecting, Users};
 use crate::checker::step_with;
 use crate::evidence::{Bug, Mutant, explored, known};
-use crate::threads::{SampledMutant, Shuttle};
+use crate::threads::{Check, SampledMutant, Shuttle};
 
 type Mutation = crate::checker::Mutation<Select>;
 
@@ -48,7 +48,7 @@ impl<V: Variant> Handles for Varied<V> {
 }
 
 fn code<V: Variant>() -> Mutant {
-    SampledMutant::<Selecting, Users<Varied<V>>>::failing("divergence")
+    SampledMutant::<Selecting, Users<Varied<V>>>::failing(Check::Divergence)
 }
 
 /// Reports the time-out of a `select` that had to wait, whether it was served or not.

@@ -11,6 +11,7 @@ use bisim_models::channel::select::{Action, Case, Cases, Outcome, Patience, Pc, 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use crate::report::Reason;
 use crate::threads::{At, Atomic, ChannelStep, Mapping, Noted, Observed, Operation, Step, same};
 
 /// The number of channels in a scenario.
@@ -195,7 +196,7 @@ impl Mapping<Selecting> for SelectMapping {
         call.selection().map(begin).into_iter().collect()
     }
 
-    fn actions(&mut self, at: &Place<'_>, step: &SelectStep) -> Result<Vec<Action>, String> {
+    fn actions(&mut self, at: &Place<'_>, step: &SelectStep) -> Result<Vec<Action>, Reason> {
         let progress = self.calls.get_mut(&at.thread).ok_or("a step outside of any call")?;
         let action = match *step {
             SelectStep::Atomic(Atomic { object, operation, .. }) => match u8::try_from(object) {
@@ -211,23 +212,28 @@ impl Mapping<Selecting> for SelectMapping {
         Ok(action.into_iter().chain(give_up).collect())
     }
 
-    fn agrees(&mut self, at: &Place<'_>, step: &SelectStep) -> Result<(), String> {
+    fn agrees(&mut self, at: &Place<'_>, step: &SelectStep) -> Result<(), Reason> {
         let SelectStep::Channel(Noted { seen: Some(code), .. }) = step else { return Ok(()) };
         let channel = self.calls[&at.thread].channel;
         let model = at.state.channel(channel);
         same("the buffer holds", code.buffered, model.buffer.len())?;
         same("the channel is closed:", code.closed, model.closed)?;
-        [Case::send(channel), Case::receive(channel)].into_iter().try_for_each(|case| {
-            let queued = if case.side == Side::Send { code.senders } else { code.receivers };
-            // A close empties the code's queues at once, but the model's one waiter at a time.
-            let least = if code.closed { 0 } else { at.state.queue(case).len() };
-            let calls = self.calls.values().filter_map(|progress| progress.call.selection());
-            let most = calls.filter(|(cases, _)| cases.contains(case)).count();
-            match (least..=most).contains(&queued) {
-                true => Ok(()),
-                false => Err(format!("{queued} calls wait with {case:?}, not {least} to {most}")),
-            }
-        })
+        [Case::send(channel), Case::receive(channel)]
+            .into_iter()
+            .try_for_each(|case| {
+                let queued = if case.side == Side::Send { code.senders } else { code.receivers };
+                // A close empties the code's queues at once, but the model's one waiter at a time.
+                let least = if code.closed { 0 } else { at.state.queue(case).len() };
+                let calls = self.calls.values().filter_map(|progress| progress.call.selection());
+                let most = calls.filter(|(cases, _)| cases.contains(case)).count();
+                match (least..=most).contains(&queued) {
+                    true => Ok(()),
+                    false => {
+                        Err(format!("{queued} calls wait with {case:?}, not {least} to {most}"))
+                    }
+                }
+            })
+            .map_err(Reason::Text)
     }
 
     fn ends(&mut self, at: &Place<'_>, outcome: Option<Outcome>) -> Vec<Action> {
@@ -250,7 +256,7 @@ impl Mapping<Selecting> for SelectMapping {
         at: &Place<'_>,
         last: Option<&(State, Action)>,
         code: Option<Outcome>,
-    ) -> Result<(), String> {
+    ) -> Result<(), Reason> {
         same("the call returned", code, last.and_then(|(before, _)| before.outcome(at.number())))
     }
 }

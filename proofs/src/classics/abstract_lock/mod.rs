@@ -1,13 +1,14 @@
 //! The abstract lock, which other locks refine.
 
 mod bugs;
+mod words;
 
 use bisim_models::classics::mutual_exclusion::abstract_lock::AbstractLock;
 
 use crate::evidence::Target;
 use crate::shared::entry::Entry;
 
-pub(crate) const ENTRY: Entry = Entry::new(target);
+pub(crate) const ENTRY: Entry = Entry::new(target).with_rewording(words::reword);
 
 /// Returns the target `abstract-lock`: its model, checks and seeded bugs.
 fn target() -> Target {

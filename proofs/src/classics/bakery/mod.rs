@@ -1,13 +1,14 @@
 //! Lamport's bakery algorithm.
 
 mod bugs;
+mod words;
 
 use bisim_models::classics::mutual_exclusion::bakery::Bakery;
 
 use crate::evidence::Target;
 use crate::shared::entry::Entry;
 
-pub(crate) const ENTRY: Entry = Entry::new(target);
+pub(crate) const ENTRY: Entry = Entry::new(target).with_rewording(words::reword);
 
 /// Returns the target `bakery`: its model, checks and seeded bugs.
 fn target() -> Target {

@@ -1,13 +1,14 @@
 //! Dijkstra's algorithm for mutual exclusion.
 
 mod bugs;
+mod words;
 
 use bisim_models::classics::mutual_exclusion::dijkstra::DijkstraMutex;
 
 use crate::evidence::Target;
 use crate::shared::entry::Entry;
 
-pub(crate) const ENTRY: Entry = Entry::new(target);
+pub(crate) const ENTRY: Entry = Entry::new(target).with_rewording(words::reword);
 
 /// Returns the target `dijkstra-mutex`: its model, checks and seeded bugs.
 fn target() -> Target {

@@ -2,6 +2,7 @@
 
 mod bugs;
 mod mapping;
+mod words;
 
 use bisim_models::classics::peterson::Peterson;
 
@@ -11,7 +12,7 @@ use crate::shared::entry::Entry;
 
 pub use mapping::PetersonRefinesLock;
 
-pub(crate) const ENTRY: Entry = Entry::new(target);
+pub(crate) const ENTRY: Entry = Entry::new(target).with_rewording(words::reword);
 
 /// Returns the target `peterson`: its model, checks and seeded bugs.
 pub fn target() -> Target {

@@ -1,13 +1,14 @@
 //! The readers-writers problem, with requests served in order of arrival.
 
 mod bugs;
+mod words;
 
 use bisim_models::classics::mutual_exclusion::readers_writers::ReadersWriters;
 
 use crate::evidence::Target;
 use crate::shared::entry::Entry;
 
-pub(crate) const ENTRY: Entry = Entry::new(target);
+pub(crate) const ENTRY: Entry = Entry::new(target).with_rewording(words::reword);
 
 /// Returns the target `readers-writers`: its model, checks and seeded bugs.
 fn target() -> Target {

@@ -1,13 +1,14 @@
 //! Dijkstra's detection of termination on a ring.
 
 mod bugs;
+mod words;
 
 use bisim_models::classics::termination_detection::TerminationDetection;
 
 use crate::evidence::Target;
 use crate::shared::entry::Entry;
 
-pub(crate) const ENTRY: Entry = Entry::new(target);
+pub(crate) const ENTRY: Entry = Entry::new(target).with_rewording(words::reword);
 
 /// Returns the target `termination-detection`: its model, checks and seeded bugs.
 fn target() -> Target {

@@ -1,13 +1,14 @@
 //! Two-phase commit.
 
 mod bugs;
+mod words;
 
 use bisim_models::classics::two_phase_commit::TwoPhaseCommit;
 
 use crate::evidence::Target;
 use crate::shared::entry::Entry;
 
-pub(crate) const ENTRY: Entry = Entry::new(target);
+pub(crate) const ENTRY: Entry = Entry::new(target).with_rewording(words::reword);
 
 /// Returns the target `two-phase-commit`: its model, checks and seeded bugs.
 fn target() -> Target {

@@ -116,10 +116,10 @@ impl<'t> Harm<'t> {
         &self.report.properties[0]
     }
 
-    pub(super) fn lesson(&self, target: &'t Target) -> Lesson<'_> {
+    pub(super) fn lesson(&self, target: &'t Target) -> Lesson<'t> {
         let PropertyReport { info, trace, .. } = self.property();
-        let (property, trace, remark) = (info.name, trace.as_ref(), self.remark.clone());
-        Lesson { target, bug: self.bug, params: &self.report.params, property, trace, remark }
+        let run = (info.name, trace.as_ref());
+        Lesson::of_model((target, self.bug), &self.report.params, run, self.remark.clone())
     }
 
     pub(super) fn print(&self, subject: &Subject<'_>, args: &CheckArgs) {

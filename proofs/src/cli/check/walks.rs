@@ -111,15 +111,10 @@ fn print(
 fn lesson<'a>(subject: &'a Subject<'_>, report: &'a WalkReport) -> Option<Lesson<'a>> {
     let (bug, found) = (subject.record()?, report.violated()?);
     let missed = Some(bug.harm()?.check).filter(|&declared| declared != found.info.name);
-    Some(Lesson {
-        target: subject.target,
-        bug,
-        params: &subject.params,
-        property: found.info.name,
-        trace: Some(found.trace.as_ref()?),
-        remark: missed
-            .map(|name| format!("the bug also breaks \"{name}\", but the walks end here")),
-    })
+    let remark =
+        missed.map(|name| format!("the bug also breaks \"{name}\", but the walks end here"));
+    let run = (found.info.name, Some(found.trace.as_ref()?));
+    Some(Lesson::of_model((subject.target, bug), &subject.params, run, remark))
 }
 
 pub(super) fn exit_of(report: &WalkReport) -> Exit {

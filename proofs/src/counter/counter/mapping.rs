@@ -8,6 +8,7 @@ use bisim_shuttle::lock::WaitGroup;
 use proptest::prelude::Strategy;
 use serde::{Deserialize, Serialize};
 
+use crate::report::Reason;
 use crate::threads::{
     Absent, Algorithm, At, Atomic, Loom, Mapping, Samples, Scenario, Shuttle, System, Tell, same,
 };
@@ -100,7 +101,7 @@ impl<const WAITS: bool> System<Program> for Counting<WAITS> {
 pub(super) struct ProgramMapping;
 
 impl Mapping<Program> for ProgramMapping {
-    fn actions(&mut self, _: &At<'_, Program>, _: &Atomic) -> Result<Vec<Action>, String> {
+    fn actions(&mut self, _: &At<'_, Program>, _: &Atomic) -> Result<Vec<Action>, Reason> {
         Ok(Vec::new())
     }
 
@@ -123,7 +124,7 @@ impl Mapping<Program> for ProgramMapping {
         at: &At<'_, Program>,
         _: Option<&(State, Action)>,
         counts: [u64; 3],
-    ) -> Result<(), String> {
+    ) -> Result<(), Reason> {
         match (at.call, at.state.main) {
             (Some(Statement::Print), Main::Printed(value)) => {
                 same("the counters print", counts, [value.into(); 3])

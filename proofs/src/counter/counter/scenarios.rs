@@ -9,8 +9,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::shared::exclusion::excluded;
 use crate::threads::{
-    Absent, Algorithm, Atomic, Compared, Group, Loom, Plain, Runtime, Samples, Scenario, Setup,
-    Shuttle, System, Tell, Unmapped,
+    Absent, Algorithm, Atomic, Check, Compared, Group, Loom, Plain, Runtime, Samples, Scenario,
+    Setup, Shuttle, System, Tell, Unmapped,
 };
 
 use Call::{Enter, Get, Increment};
@@ -202,13 +202,17 @@ impl<M: Makes> System<CounterAlgorithm> for Judged<M> {
             Get => {
                 let (one, other) = (self.counter.get(), self.counter.get());
                 let most = self.counter.most();
-                assert!(one <= other && other <= most, "count: {one}, and then {other}");
+                Check::Count
+                    .assert(one <= other && other <= most, format_args!("{one}, and then {other}"));
                 one
             }
             Increment => {
                 let made = self.counter.add().unwrap_or(0);
                 let seen = self.counter.get();
-                assert!(seen >= made, "count: {seen} after an addition that made {made}");
+                Check::Count.assert(
+                    seen >= made,
+                    format_args!("{seen} after an addition that made {made}"),
+                );
                 made
             }
             Enter => {
@@ -233,6 +237,7 @@ impl<M: Makes> System<CounterAlgorithm> for Judged<M> {
         if in_turn && made.len() - refused == most && count as usize == most {
             return Ok(());
         }
-        Err(format!("count: additions made {made:?}, and in the end it is {count}"))
+        Err(Check::Count
+            .fails(format_args!("additions made {made:?}, and in the end it is {count}")))
     }
 }

@@ -11,6 +11,7 @@ use crate::shared::entry::Entry;
 
 pub(crate) const ENTRY: Entry = Entry::new(target)
     .with_rewording(gossip_words::reword::<model::GCounter>)
+    .with_words_of_code(&gossip_words::CODE)
     .with_fault(gossip_words::fault::<model::GCounter>);
 
 /// Returns the target: its model, its conformance checks and its seeded bugs.

@@ -17,6 +17,7 @@ pub use mapping::CounterNodes;
 pub(crate) const ENTRY: Entry = Entry::new(target)
     .with_theorem(theorem::theorem)
     .with_rewording(words::reword)
+    .with_words_of_code(&words::CODE)
     .with_legend_of_code("revisions above 0 are 1 less in the model, and in comparisons with it");
 
 /// Returns the target: its model, its conformance checks and its seeded bugs.

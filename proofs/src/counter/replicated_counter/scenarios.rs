@@ -97,7 +97,8 @@ fn client(number: u8) -> Client {
 }
 
 fn same<T: PartialEq + std::fmt::Debug>(what: &str, code: T, model: T) -> Result<(), Failed> {
-    crate::threads::same(what, code, model).map_err(|why| Failed { check: SAME, why })
+    crate::threads::same(what, code, model)
+        .map_err(|why| Failed { check: SAME, why: why.to_string() })
 }
 
 /// Returns the response after a fault, and the reason for which a client must ignore it.
@@ -288,6 +289,17 @@ impl Sequential for Values {
 
     fn state(&self) -> &State {
         &self.state
+    }
+
+    fn sentence(&self, operation: &Operation) -> Option<String> {
+        let event = match operation.what {
+            What::Add(None) => "adds",
+            What::Add(Some(Fault::Lost)) => "adds, and the store's response is lost",
+            What::Add(Some(Fault::Error)) => "adds, and the store responds with an error",
+            What::Add(Some(_)) => "adds, and the store's response is damaged",
+            What::Crash => "restarts",
+        };
+        Some(format!("client {} {event}", operation.client % CLIENTS))
     }
 
     fn take(&mut self, operation: &Operation) -> Result<Vec<usize>, Failed> {

@@ -4,6 +4,7 @@ use bisim_models::counter::replicated_counter::{Action, State};
 
 use crate::report::{Trace, counted};
 use crate::shared::sentences::{self, each, named};
+use crate::shared::words::{Words, store};
 
 pub(super) fn reword(trace: &Trace) -> Option<Trace> {
     sentences::reword(trace, describe, sentence)
@@ -60,3 +61,18 @@ fn sentence(before: &State, action: Action, after: &State) -> Option<String> {
         Action::Crash { client } => format!("client {client} crashes, and forgets everything"),
     })
 }
+
+/// The events of the code. Its clients and the store word their messages as the store does.
+pub(super) const CODE: Words = Words {
+    noun: "client",
+    values: &[
+        ("Client amount", "add {amount} as its add {number}"),
+        ("Client value", "the result {value} of its add {number}"),
+    ],
+    fields: &[
+        ("Client.adding=none", "ends its add"),
+        ("Client.seen.value", "now takes the count for {}"),
+    ],
+    code: store::CODE,
+    ..Words::NONE
+};

@@ -8,9 +8,9 @@ use super::mapping::counters::{BOUND, Counter, Kind, Wrapper, shipped};
 use super::mapping::{Calls, REPLY, SharedAlgorithm};
 use super::scenarios::{Explored, Makes, Shipped};
 use crate::checker::Mutation;
-use crate::evidence::{Bug, Mutant, explored, known};
+use crate::evidence::{Bug, Mutant, deviates, explored, known};
 use crate::sequences::Sequences;
-use crate::threads::SampledMutant;
+use crate::threads::{Check, SampledMutant};
 
 pub(super) fn bugs() -> Vec<Bug> {
     vec![
@@ -40,7 +40,7 @@ fn wrapped(
 }
 
 fn scheduled<M: Makes>() -> Mutant {
-    SampledMutant::<SharedAlgorithm, Explored<M>>::failing("divergence")
+    SampledMutant::<SharedAlgorithm, Explored<M>>::failing(Check::Divergence)
 }
 
 fn one_at_a_time(wrapper: Wrapper) -> Mutant {
@@ -145,6 +145,9 @@ fn refusal_resets() -> Bug {
             let reply = counter.call(call);
             if let (Kind::Actor, Call::Subtract(_), Err(count)) = (kind, call, reply) {
                 _ = counter.call(Call::Subtract(count));
+                if count > 0 {
+                    deviates("a correct counter refuses this call, and keeps its count");
+                }
             }
             reply
         })

@@ -13,7 +13,8 @@ use proptest::prelude::Strategy;
 
 use super::mapping::{Call, StripedAlgorithm, StripedMapping};
 use crate::threads::{
-    Algorithm, Atomic, Compared, Group, Loom, Runtime, Samples, Scenario, Shuttle, System, Tell,
+    Algorithm, Atomic, Check, Compared, Group, Loom, Runtime, Samples, Scenario, Shuttle, System,
+    Tell,
 };
 
 use Call::{Get, Increment};
@@ -147,8 +148,14 @@ impl<C: Stripes> System<StripedAlgorithm> for PowersOfTwo<C> {
         let before = self.ended[thread].load(Relaxed);
         let sum = self.counter.sum() as u32;
         let begun = self.begun.load(Relaxed);
-        assert!(sum & before == before, "count: {sum:b} without {before:b}, which was there");
-        assert!(sum & begun == sum, "count: {sum:b}, where no more than {begun:b} had begun");
+        Check::Count.assert(
+            sum & before == before,
+            format_args!("{sum:b} without {before:b}, which was there"),
+        );
+        Check::Count.assert(
+            sum & begun == sum,
+            format_args!("{sum:b}, where no more than {begun:b} had begun"),
+        );
         sum
     }
 
@@ -157,6 +164,6 @@ impl<C: Stripes> System<StripedAlgorithm> for PowersOfTwo<C> {
         if sum == begun {
             return Ok(());
         }
-        Err(format!("count: {sum:b} in the end, after the additions {begun:b}"))
+        Err(Check::Count.fails(format_args!("{sum:b} in the end, after the additions {begun:b}")))
     }
 }

@@ -4,6 +4,7 @@
 
 use bisim_models::lock::actor_lock::{Action, Client, Request};
 
+use crate::report::Reason;
 use crate::threads::{At, ChannelStep, Mapping, Noted};
 
 /// The conformance check of the actor lock against its model.
@@ -30,7 +31,7 @@ fn is_owner(at: &Place<'_>) -> bool {
 }
 
 impl Mapping<ActorLockAlgorithm> for ActorLockMapping {
-    fn actions(&mut self, at: &Place<'_>, noted: &Noted) -> Result<Vec<Action>, String> {
+    fn actions(&mut self, at: &Place<'_>, noted: &Noted) -> Result<Vec<Action>, Reason> {
         use ChannelStep::{Hand, Put, Return, Take};
         if is_owner(at) {
             self.received = self.handed && noted.step == Return;
@@ -47,7 +48,7 @@ impl Mapping<ActorLockAlgorithm> for ActorLockMapping {
         })
     }
 
-    fn agrees(&mut self, at: &Place<'_>, noted: &Noted) -> Result<(), String> {
+    fn agrees(&mut self, at: &Place<'_>, noted: &Noted) -> Result<(), Reason> {
         use ChannelStep::{Close, Drained, Hand, Put, Return, Take, WaitToReceive};
         let state = at.state;
         let waiting = state.requests.len();
@@ -62,27 +63,29 @@ impl Mapping<ActorLockAlgorithm> for ActorLockMapping {
         };
         if is_owner(at) {
             return match noted.step {
-                Take | WaitToReceive { timed: false } => queue_agrees(),
+                Take | WaitToReceive { timed: false } => queue_agrees().map_err(Reason::Text),
                 // The actor sends a reply or drops the reply channel. The model takes no step.
                 Put | Hand | Close => Ok(()),
                 Return if self.received => Ok(()),
                 Return | Drained if all_gone && waiting == 0 && state.holder.is_none() => Ok(()),
-                _ => Err("the model has no such step".to_owned()),
+                _ => Err("the model has no such step".into()),
             };
         }
         let call = at.call()?;
         let asks = call.request != Request::Leave;
         match noted.step {
-            Put | Hand => queue_agrees(),
+            Put | Hand => queue_agrees().map_err(Reason::Text),
             // The client receives its reply, so the model must have served its request.
             Take | Return if asks => match state.clients[usize::from(call.client)] {
                 Client::Answered { .. } => Ok(()),
-                model => Err(format!("the client has a reply, in the model it is {model:?}")),
+                model => {
+                    Err(format!("the client has a reply, in the model it is {model:?}").into())
+                }
             },
             WaitToReceive { timed: false } | Close if asks => Ok(()),
             // The last client closes the channel for requests.
             Close if all_gone => Ok(()),
-            _ => Err("the model has no such step".to_owned()),
+            _ => Err("the model has no such step".into()),
         }
     }
 

@@ -7,6 +7,7 @@
 use bisim_models::lock::condvar::{Action, Pc, State, Word};
 use serde::{Deserialize, Serialize};
 
+use crate::report::Reason;
 use crate::threads::Operation::{CompareExchange, Expire, Load, Look, Refuse, Sleep, Swap, Wake};
 use crate::threads::{At, Atomic, Mapping, Operation, same, same_sleepers};
 
@@ -85,9 +86,12 @@ pub(crate) struct CondvarMapping {
 
 impl CondvarMapping {
     /// Returns the thread that waits on the futex word with index `object`.
-    fn waiter(&self, object: usize) -> Result<u8, String> {
+    fn waiter(&self, object: usize) -> Result<u8, Reason> {
         let waiter = self.waits.get(object - FIRST_WAIT);
-        waiter.copied().ok_or_else(|| "the word belongs to no wait".to_owned())
+        waiter
+            .copied()
+            .ok_or_else(|| "the word belongs to no wait".to_owned())
+            .map_err(Reason::Text)
     }
 
     fn on_count(&mut self, thread: u8, call: Call, operation: Operation) -> Option<Action> {
@@ -103,7 +107,7 @@ impl CondvarMapping {
         })
     }
 
-    fn on_wait(&mut self, at: &At<'_, CondvarAlgorithm>, step: &Atomic) -> Result<Action, String> {
+    fn on_wait(&mut self, at: &At<'_, CondvarAlgorithm>, step: &Atomic) -> Result<Action, Reason> {
         let (thread, waiter) = (at.number(), self.waiter(step.object)?);
         let word = at.state.thread(waiter).word;
         Ok(match step.operation {
@@ -115,7 +119,9 @@ impl CondvarMapping {
                 Action::Signal { thread }
             }
             Wake { .. } if waiter != thread => Action::Wake { thread },
-            _ if waiter != thread => return Err(format!("the word is that of thread {waiter}")),
+            _ if waiter != thread => {
+                return Err(format!("the word is that of thread {waiter}").into());
+            }
             CompareExchange { old, .. } => {
                 same("it saw the word", WORDS.get(old as usize), Some(&word))?;
                 Action::Check { thread }
@@ -127,7 +133,7 @@ impl CondvarMapping {
             Refuse { .. } => Action::Refuse { thread },
             Wake { .. } => Action::WakeSpuriously { thread },
             Expire => Action::Expire { thread },
-            _ => return Err(NO_SUCH_STEP.to_owned()),
+            _ => return Err(NO_SUCH_STEP.into()),
         })
     }
 }
@@ -145,7 +151,7 @@ impl Mapping<CondvarAlgorithm> for CondvarMapping {
         &mut self,
         at: &At<'_, CondvarAlgorithm>,
         step: &Atomic,
-    ) -> Result<Vec<Action>, String> {
+    ) -> Result<Vec<Action>, Reason> {
         let (thread, call) = (at.number(), at.call()?);
         Ok(vec![match (step.object, step.operation) {
             (TOKENS, Swap { old, new }) if new > old => {
@@ -165,7 +171,7 @@ impl Mapping<CondvarAlgorithm> for CondvarMapping {
         }])
     }
 
-    fn agrees(&mut self, at: &At<'_, CondvarAlgorithm>, step: &Atomic) -> Result<(), String> {
+    fn agrees(&mut self, at: &At<'_, CondvarAlgorithm>, step: &Atomic) -> Result<(), Reason> {
         match step.object {
             TOKENS => same("the tokens are", step.word, at.state.tokens.into()),
             MUTEX => same("the mutex is taken:", step.word > 0, at.state.owner.is_some()),
@@ -186,7 +192,7 @@ impl Mapping<CondvarAlgorithm> for CondvarMapping {
         at: &At<'_, CondvarAlgorithm>,
         _last: Option<&(State, Action)>,
         outcome: Outcome,
-    ) -> Result<(), String> {
+    ) -> Result<(), Reason> {
         same("the thread is", Pc::Idle, at.state.thread(at.number()).pc)?;
         let model = match (at.call()?.tokens(), extract(&mut self.takers, at.thread)) {
             (0, 0) => Outcome::TimedOut,

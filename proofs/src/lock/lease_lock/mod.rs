@@ -18,6 +18,7 @@ pub use scenarios::SimulatedLock;
 pub(crate) const ENTRY: Entry = Entry::new(target)
     .with_theorem(theorem::theorem)
     .with_rewording(words::reword)
+    .with_words_of_code(&words::CODE)
     .with_legend_of_code(
         "tokens and revisions are 1 less in the model, and in comparisons with it",
     );

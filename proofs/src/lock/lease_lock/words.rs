@@ -4,6 +4,7 @@ use bisim_models::lock::lease_lock::{Action, State};
 
 use crate::report::Trace;
 use crate::shared::sentences::{self, named};
+use crate::shared::words::{Words, store};
 
 pub(super) fn reword(trace: &Trace) -> Option<Trace> {
     sentences::reword(trace, describe, sentence)
@@ -41,8 +42,34 @@ fn sentence(before: &State, action: Action, after: &State) -> Option<String> {
         Action::Expire { client } => {
             let deleted = before.queue.iter().filter(|key| !after.queue.contains(key));
             let owners = named("client", deleted.map(|key| key.client));
-            format!("the lease of client {client} ends, and the store deletes the key of {owners}")
+            format!(
+                "client {client} releases its lease, or the lease expires; the store deletes the \
+                 key of {owners}"
+            )
         }
         Action::Stop { client } => format!("client {client} stops using the lock"),
     })
 }
+
+/// The events of the code. Its clients and the store word their messages as the store does.
+pub(super) const CODE: Words = Words {
+    noun: "client",
+    values: &[
+        ("Acquire", "acquire the lock with lease {lease}"),
+        ("Write", "write under the lock"),
+        ("Release", "release the lock"),
+        ("Acquired", "the grant with token {}"),
+        ("Written", "the news that the write with token {} is done"),
+        ("Refused", "a refusal with the error {}"),
+        ("Lost", "the news that the lease is lost"),
+        ("Released", "the news that the lock is released"),
+    ],
+    fields: &[
+        ("Client.phase=Idle", "becomes idle"),
+        ("Client.phase=Waiting", "starts to wait"),
+        ("Client.phase=Holding", "now holds the lock"),
+        ("Client.phase=Leaving", "starts to give up its lease"),
+    ],
+    code: store::CODE,
+    ..Words::NONE
+};

@@ -4,6 +4,7 @@
 
 use bisim_models::lock::mutex::{Action, Call, Pc, State, Word};
 
+use crate::report::Reason;
 use crate::threads::{At, Atomic, Mapping, Operation, same, same_sleepers};
 
 /// The conformance check of the mutex against its model.
@@ -21,17 +22,17 @@ pub struct MutexAlgorithm;
 pub struct MutexMapping;
 
 /// Converts a value of the futex word to the model's lock state.
-fn word_of(word: u32) -> Result<Word, String> {
+fn word_of(word: u32) -> Result<Word, Reason> {
     match word {
         0 => Ok(Word::Unlocked),
         1 => Ok(Word::Locked),
         2 => Ok(Word::Contended),
-        _ => Err(format!("{word} is no value of the word")),
+        _ => Err(format!("{word} is no value of the word").into()),
     }
 }
 
 /// Checks the value that `operation` read, and its deadline, against the model's prior state.
-fn saw(at: &At<'_, MutexAlgorithm>, operation: Operation) -> Result<(), String> {
+fn saw(at: &At<'_, MutexAlgorithm>, operation: Operation) -> Result<(), Reason> {
     let seen = match operation {
         Operation::CompareExchange { old, .. } | Operation::Swap { old, .. } => old,
         Operation::Sleep { word, timed } => {
@@ -49,7 +50,7 @@ impl Mapping<MutexAlgorithm> for MutexMapping {
         &mut self,
         at: &At<'_, MutexAlgorithm>,
         step: &Atomic,
-    ) -> Result<Vec<Action>, String> {
+    ) -> Result<Vec<Action>, Reason> {
         let thread = at.number();
         let action = match step.operation {
             Operation::CompareExchange { old: 0, expected: 0, new: 1 } => {
@@ -66,7 +67,7 @@ impl Mapping<MutexAlgorithm> for MutexMapping {
             Operation::Wake { woken } => {
                 Action::Wake { thread, woken: woken.map(|woken| woken as u8) }
             }
-            _ => return Err("the model has no such step".to_owned()),
+            _ => return Err("the model has no such step".into()),
         };
         saw(at, step.operation)?;
         Ok(vec![action])
@@ -91,7 +92,7 @@ impl Mapping<MutexAlgorithm> for MutexMapping {
         Some((state, vec![action]))
     }
 
-    fn agrees(&mut self, at: &At<'_, MutexAlgorithm>, step: &Atomic) -> Result<(), String> {
+    fn agrees(&mut self, at: &At<'_, MutexAlgorithm>, step: &Atomic) -> Result<(), Reason> {
         same("the word is", word_of(step.word)?, at.state.word)?;
         same_sleepers(step, at.state.sleepers().map(usize::from))
     }
@@ -101,7 +102,7 @@ impl Mapping<MutexAlgorithm> for MutexMapping {
         at: &At<'_, MutexAlgorithm>,
         last: Option<&(State, Action)>,
         taken: bool,
-    ) -> Result<(), String> {
+    ) -> Result<(), Reason> {
         same("the thread is", Pc::Idle, at.state.thread(at.number()).pc)?;
         // A call acquired the lock exactly if its last action is part of an unlock.
         let last = last.map(|(_, action)| action);

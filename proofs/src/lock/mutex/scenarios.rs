@@ -3,7 +3,7 @@
 use bisim_models::lock::mutex::{Action, Call, Mutex, Pc, State};
 
 use super::mapping::{MutexAlgorithm, MutexMapping};
-use crate::lock::{REFUSED, excluded};
+use crate::lock::{excluded, refused};
 use crate::threads::{
     Algorithm, Atomic, Group, Loom, Scenario, Shuttle, Std, System, TIMEOUT, Tell, pairs,
 };
@@ -73,7 +73,8 @@ macro_rules! shipped {
             }
 
             fn end(self, results: &[(Call, bool)]) -> Result<(), String> {
-                excluded(*self.try_lock().ok_or(REFUSED)?, results.iter().map(|(_, taken)| *taken))
+                let guard = self.try_lock().ok_or_else(refused)?;
+                excluded(*guard, results.iter().map(|(_, taken)| *taken))
             }
         }
     )*};

@@ -8,6 +8,7 @@ use std::mem::take;
 use bisim_models::lock::permits::{Action, State, Thread};
 use serde::{Deserialize, Serialize};
 
+use crate::report::Reason;
 use crate::threads::{At, Atomic, Mapping, Operation, same};
 
 /// A call that requests the given number of permits, and releases them if it gets them.
@@ -55,7 +56,7 @@ impl Mapping<PermitsAlgorithm> for PermitsMapping {
         &mut self,
         at: &At<'_, PermitsAlgorithm>,
         step: &Atomic,
-    ) -> Result<Vec<Action>, String> {
+    ) -> Result<Vec<Action>, Reason> {
         use Operation::{Expire, Swap};
         let (thread, call) = (at.number(), at.call()?);
         let (count, timed) = (call.count(), matches!(call, Call::Timed(_)));
@@ -88,7 +89,7 @@ impl Mapping<PermitsAlgorithm> for PermitsMapping {
         Ok(vec![action])
     }
 
-    fn agrees(&mut self, at: &At<'_, PermitsAlgorithm>, step: &Atomic) -> Result<(), String> {
+    fn agrees(&mut self, at: &At<'_, PermitsAlgorithm>, step: &Atomic) -> Result<(), Reason> {
         match step.object {
             FREE => same("the free permits are", step.word, at.state.free.into()),
             _ => Ok(()),
@@ -100,7 +101,7 @@ impl Mapping<PermitsAlgorithm> for PermitsMapping {
         at: &At<'_, PermitsAlgorithm>,
         last: Option<&(State, Action)>,
         acquired: bool,
-    ) -> Result<(), String> {
+    ) -> Result<(), Reason> {
         same("the thread is", Thread::Idle, at.state.threads[at.thread])?;
         let (_, last) = last.ok_or("the call has taken no step")?;
         same("P returned", acquired, matches!(last, Action::Return { .. }))

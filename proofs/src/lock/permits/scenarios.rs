@@ -10,10 +10,10 @@ use proptest::sample::select;
 use serde::{Deserialize, Serialize};
 
 use super::mapping::{Call, PermitsAlgorithm, PermitsMapping};
-use crate::lock::{REFUSED, excluded};
+use crate::lock::{excluded, refused};
 use crate::threads::{
-    Algorithm, Atomic, Group, Loom, Plain, Runtime, Samples, Scenario, Setup, Shuttle, System,
-    TIMEOUT, Tell, pairs, trios,
+    Algorithm, Atomic, Check, Group, Loom, Plain, Runtime, Samples, Scenario, Setup, Shuttle,
+    System, TIMEOUT, Tell, pairs, trios,
 };
 
 use Call::{Acquire, Timed, Try};
@@ -172,13 +172,13 @@ impl<R: Runtime, P: Weighted> System<PermitsAlgorithm> for Guarded<R, P> {
         let Some(held) = self.permits.holding(thread, call, &|| self.section(call)) else {
             return false;
         };
-        assert!(held <= self.total, "mutual exclusion: {held} permits are held");
+        Check::MutualExclusion.assert(held <= self.total, format_args!("{held} permits are held"));
         true
     }
 
     fn end(self, results: &[(Call, bool)]) -> Result<(), String> {
         let gets = |count| self.permits.holding(0, Try(count), &|| 0);
-        gets(0).and(gets(self.total)).ok_or(REFUSED)?;
+        gets(0).and(gets(self.total)).ok_or_else(refused)?;
         if gets(self.total + 1).is_some() {
             return Err("a request above the total succeeds".to_owned());
         }
@@ -198,7 +198,8 @@ macro_rules! implemented {
             fn holding(&self, thread: usize, call: Call, section: &dyn Fn() -> u8) -> Option<u8> {
                 let count: u64 = call.count().into();
                 let section = |held: u64| {
-                    assert!(held == count, "count: the guard of {count} permits holds {held}");
+                    let why = format_args!("the guard of {count} permits holds {held}");
+                    Check::Count.assert(held == count, why);
                     section()
                 };
                 if thread % 2 == 1 {

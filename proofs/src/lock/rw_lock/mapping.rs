@@ -7,6 +7,7 @@
 use bisim_models::lock::rw_lock::{Action, Pc, State, Word};
 use serde::{Deserialize, Serialize};
 
+use crate::report::Reason;
 use crate::threads::{At, Atomic, Mapping, Operation, same, same_sleepers};
 
 /// A call that a thread makes in a scenario.
@@ -123,10 +124,10 @@ fn on_eventcount(thread: u8, step: &Atomic) -> Option<Action> {
 }
 
 /// Checks the value that `step` read, and its deadline, against the model's prior state.
-fn saw(at: &At<'_, RwLockAlgorithm>, step: &Atomic) -> Result<(), String> {
+fn saw(at: &At<'_, RwLockAlgorithm>, step: &Atomic) -> Result<(), Reason> {
     match step.operation {
         Operation::Sleep { timed: false, .. } if at.state.thread(at.number()).timed => {
-            Err("a call with a timeout sleeps without a deadline".to_owned())
+            Err("a call with a timeout sleeps without a deadline".into())
         }
         Operation::CompareExchange { old, .. } | Operation::Swap { old, .. }
             if step.object == STATE =>
@@ -142,7 +143,7 @@ impl Mapping<RwLockAlgorithm> for RwLockMapping {
         &mut self,
         at: &At<'_, RwLockAlgorithm>,
         step: &Atomic,
-    ) -> Result<Vec<Action>, String> {
+    ) -> Result<Vec<Action>, Reason> {
         let thread = at.number();
         saw(at, step)?;
         let action = match step.operation {
@@ -181,7 +182,7 @@ impl Mapping<RwLockAlgorithm> for RwLockMapping {
         Some((state, actions))
     }
 
-    fn agrees(&mut self, at: &At<'_, RwLockAlgorithm>, step: &Atomic) -> Result<(), String> {
+    fn agrees(&mut self, at: &At<'_, RwLockAlgorithm>, step: &Atomic) -> Result<(), Reason> {
         let queue = match step.object {
             STATE => return same("the state is", word_of(step.word), at.state.word),
             READERS_EVENTS => Pc::ReaderSleeps,
@@ -195,11 +196,11 @@ impl Mapping<RwLockAlgorithm> for RwLockMapping {
         at: &At<'_, RwLockAlgorithm>,
         last: Option<&(State, Action)>,
         taken: bool,
-    ) -> Result<(), String> {
+    ) -> Result<(), Reason> {
         same("the thread is", Pc::Idle, at.state.thread(at.number()).pc)?;
         // `try_write` reads the state in its last step, so it may fail only on a held lock.
         if at.call == Some(Call::TryLock) && !taken && at.state.word.is_free() {
-            return Err("try_write fails, but in the model the lock is free".to_owned());
+            return Err("try_write fails, but in the model the lock is free".into());
         }
         // The last action shows whether the call had the lock. `WakeReaders` allows either result,
         // because it can follow both an unlock and a writer's time-out.
@@ -213,6 +214,6 @@ impl Mapping<RwLockAlgorithm> for RwLockMapping {
             ) => taken,
             _ => !taken,
         };
-        if possible { Ok(()) } else { Err(format!("the result is {taken} after {last:?}")) }
+        if possible { Ok(()) } else { Err(format!("the result is {taken} after {last:?}").into()) }
     }
 }

@@ -5,6 +5,7 @@
 use bisim_models::lock::mutex::Call;
 use bisim_models::lock::semaphore::{Action, Pc, State};
 
+use crate::report::Reason;
 use crate::threads::{At, Atomic, Mapping, Operation, same, same_sleepers};
 
 /// The conformance check of the semaphore against its model. Each call acquires a permit (P), and
@@ -28,7 +29,7 @@ impl Mapping<SemaphoreAlgorithm> for SemaphoreMapping {
         &mut self,
         at: &At<'_, SemaphoreAlgorithm>,
         step: &Atomic,
-    ) -> Result<Vec<Action>, String> {
+    ) -> Result<Vec<Action>, Reason> {
         use Operation::{CompareExchange, Expire, Refuse, Sleep, Swap, Wake};
         let (thread, call) = (at.number(), at.call()?);
         Ok(vec![match step.operation {
@@ -38,7 +39,7 @@ impl Mapping<SemaphoreAlgorithm> for SemaphoreMapping {
             | Refuse { word: seen }
                 if seen != word(at.state) =>
             {
-                return Err(format!("it saw {seen}, in the model {}", word(at.state)));
+                return Err(format!("it saw {seen}, in the model {}", word(at.state)).into());
             }
             // A failed compare-exchange maps to no action, unless an acquire found no free permit.
             CompareExchange { old, expected, new } if old != expected => {
@@ -55,7 +56,7 @@ impl Mapping<SemaphoreAlgorithm> for SemaphoreMapping {
             Refuse { .. } => Action::Refuse { thread },
             Expire => Action::Expire { thread },
             Wake { woken } => Action::Wake { thread, woken: woken.map(|woken| woken as u8) },
-            _ => return Err("the model has no such step".to_owned()),
+            _ => return Err("the model has no such step".into()),
         }])
     }
 
@@ -78,7 +79,7 @@ impl Mapping<SemaphoreAlgorithm> for SemaphoreMapping {
         Some((state, vec![action]))
     }
 
-    fn agrees(&mut self, at: &At<'_, SemaphoreAlgorithm>, step: &Atomic) -> Result<(), String> {
+    fn agrees(&mut self, at: &At<'_, SemaphoreAlgorithm>, step: &Atomic) -> Result<(), Reason> {
         same("the word is", step.word, word(at.state))?;
         same_sleepers(step, at.state.sleepers())
     }
@@ -88,7 +89,7 @@ impl Mapping<SemaphoreAlgorithm> for SemaphoreMapping {
         at: &At<'_, SemaphoreAlgorithm>,
         last: Option<&(State, Action)>,
         acquired: bool,
-    ) -> Result<(), String> {
+    ) -> Result<(), Reason> {
         same("the thread is", Pc::Idle, at.state.threads[at.thread].pc)?;
         let model = matches!(last, Some((_, Action::Return { .. } | Action::Wake { .. })));
         same("P returned", acquired, model)

@@ -12,8 +12,8 @@ use serde::{Deserialize, Serialize};
 use super::mapping::{SemaphoreAlgorithm, SemaphoreMapping};
 use crate::lock::{RawLock, excluded};
 use crate::threads::{
-    Algorithm, Atomic, Group, Loom, Plain, Runtime, Samples, Scenario, Setup, Shuttle, System,
-    TIMEOUT, Tell,
+    Algorithm, Atomic, Check, Group, Loom, Plain, Runtime, Samples, Scenario, Setup, Shuttle,
+    System, TIMEOUT, Tell,
 };
 
 use Call::{Lock, TimedLock};
@@ -102,7 +102,8 @@ impl<R: Runtime, S: RawLock + From<Permits>> System<SemaphoreAlgorithm> for Guar
         let acquired = self.semaphore.take(call);
         if acquired {
             let inside = self.inside.fetch_add(1, Relaxed) + 1;
-            assert!(inside <= self.permits, "mutual exclusion: {inside} threads are inside");
+            Check::MutualExclusion
+                .assert(inside <= self.permits, format_args!("{inside} threads are inside"));
             if self.permits == 1 {
                 self.count.set(self.count.get() + 1);
             }

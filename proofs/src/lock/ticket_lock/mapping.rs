@@ -4,6 +4,7 @@
 
 use bisim_models::lock::ticket_lock::{Action, State};
 
+use crate::report::Reason;
 use crate::threads::{At, Atomic, Mapping, Operation, same};
 
 /// The conformance check of the ticket lock against its model.
@@ -23,11 +24,11 @@ impl Mapping<TicketLockAlgorithm> for TicketLockMapping {
         &mut self,
         at: &At<'_, TicketLockAlgorithm>,
         step: &Atomic,
-    ) -> Result<Vec<Action>, String> {
+    ) -> Result<Vec<Action>, Reason> {
         let (thread, next) = (at.number(), u32::from(at.state.next));
         let action = match step.operation {
             Operation::Swap { old, .. } | Operation::CompareExchange { old, .. } if old != next => {
-                return Err(format!("it read the ticket {old}, in the model it is {next}"));
+                return Err(format!("it read the ticket {old}, in the model it is {next}").into());
             }
             Operation::Swap { old, new } if step.object == NEXT && new == old + 1 => {
                 Action::Draw { thread }
@@ -37,12 +38,12 @@ impl Mapping<TicketLockAlgorithm> for TicketLockMapping {
             }
             Operation::CompareExchange { .. } if step.object == NEXT => Action::TryDraw { thread },
             Operation::Store { .. } if step.object != NEXT => Action::Serve { thread },
-            _ => return Err("the model has no such step".to_owned()),
+            _ => return Err("the model has no such step".into()),
         };
         Ok(vec![action])
     }
 
-    fn agrees(&mut self, at: &At<'_, TicketLockAlgorithm>, step: &Atomic) -> Result<(), String> {
+    fn agrees(&mut self, at: &At<'_, TicketLockAlgorithm>, step: &Atomic) -> Result<(), Reason> {
         let number = if step.object == NEXT { at.state.next } else { at.state.serving };
         same("the number is", step.word, number.into())
     }
@@ -52,9 +53,9 @@ impl Mapping<TicketLockAlgorithm> for TicketLockMapping {
         at: &At<'_, TicketLockAlgorithm>,
         last: Option<&(State, Action)>,
         taken: bool,
-    ) -> Result<(), String> {
+    ) -> Result<(), Reason> {
         if at.state.threads[at.thread].ticket.is_some() {
-            return Err("the call returned, in the model the thread holds a ticket".to_owned());
+            return Err("the call returned, in the model the thread holds a ticket".into());
         }
         same("the lock was taken:", taken, matches!(last, Some((_, Action::Serve { .. }))))
     }

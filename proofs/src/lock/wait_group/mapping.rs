@@ -5,6 +5,7 @@
 use bisim_models::lock::wait_group::{Action, Pc, State};
 use serde::{Deserialize, Serialize};
 
+use crate::report::Reason;
 use crate::threads::{At, Atomic, Mapping, Operation, same, same_sleepers};
 
 /// A call that a thread makes on a wait group.
@@ -32,7 +33,7 @@ impl Mapping<WaitGroupAlgorithm> for WaitGroupMapping {
         &mut self,
         at: &At<'_, WaitGroupAlgorithm>,
         step: &Atomic,
-    ) -> Result<Vec<Action>, String> {
+    ) -> Result<Vec<Action>, Reason> {
         use Operation::{CompareExchange, Expire, Refuse, Sleep, Swap, WakeAll};
         let (thread, working) = (at.number(), u32::from(at.state.working));
         let action = match step.operation {
@@ -42,7 +43,7 @@ impl Mapping<WaitGroupAlgorithm> for WaitGroupMapping {
             | Refuse { word: seen }
                 if seen != working =>
             {
-                return Err(format!("it read the count {seen}, in the model {working}"));
+                return Err(format!("it read the count {seen}, in the model {working}").into());
             }
             Swap { old, new } if old == new => Action::Look { thread },
             // The code retries a failed compare-exchange, so the model takes no step.
@@ -55,7 +56,7 @@ impl Mapping<WaitGroupAlgorithm> for WaitGroupMapping {
             Expire => Action::Expire { thread },
             Refuse { .. } => Action::Refuse { thread },
             WakeAll { .. } => Action::WakeAll { thread },
-            _ => return Err("the model has no such step".to_owned()),
+            _ => return Err("the model has no such step".into()),
         };
         Ok(vec![action])
     }
@@ -78,7 +79,7 @@ impl Mapping<WaitGroupAlgorithm> for WaitGroupMapping {
         Some((state, actions))
     }
 
-    fn agrees(&mut self, at: &At<'_, WaitGroupAlgorithm>, step: &Atomic) -> Result<(), String> {
+    fn agrees(&mut self, at: &At<'_, WaitGroupAlgorithm>, step: &Atomic) -> Result<(), Reason> {
         same("the count is", step.word, at.state.working.into())?;
         same_sleepers(step, at.state.sleepers())
     }
@@ -88,7 +89,7 @@ impl Mapping<WaitGroupAlgorithm> for WaitGroupMapping {
         at: &At<'_, WaitGroupAlgorithm>,
         last: Option<&(State, Action)>,
         over: bool,
-    ) -> Result<(), String> {
+    ) -> Result<(), Reason> {
         let pc = at.state.threads[at.thread].pc;
         let model = match last.map(|(_, action)| action) {
             Some(Action::Done { .. } | Action::WakeAll { .. } | Action::Look { .. }) => Some(true),
@@ -98,6 +99,6 @@ impl Mapping<WaitGroupAlgorithm> for WaitGroupMapping {
         if pc == Pc::Idle && model == Some(over) {
             return Ok(());
         }
-        Err(format!("the call returned {over}, in the model the thread is {pc:?}"))
+        Err(format!("the call returned {over}, in the model the thread is {pc:?}").into())
     }
 }

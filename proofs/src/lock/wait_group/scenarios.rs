@@ -8,7 +8,8 @@ use bisim_models::lock::wait_group::WaitGroup;
 
 use super::mapping::{Call, WaitGroupAlgorithm, WaitGroupMapping};
 use crate::threads::{
-    Algorithm, Atomic, Group, Loom, Plain, Runtime, Scenario, Shuttle, Std, System, TIMEOUT, Tell,
+    Algorithm, Atomic, Check, Group, Loom, Plain, Runtime, Scenario, Shuttle, Std, System, TIMEOUT,
+    Tell,
 };
 
 use Call::{TimedWait, Wait, Work};
@@ -141,7 +142,8 @@ impl<R: Runtime, G: Waits> System<WaitGroupAlgorithm> for Working<R, G> {
             return false;
         }
         let seen: u32 = self.work.iter().map(Plain::get).sum();
-        assert!(seen >= ended.min(PLACES as u32), "work unseen: {seen} of {ended}");
+        Check::WorkUnseen
+            .assert(seen >= ended.min(PLACES as u32), format_args!("{seen} of {ended}"));
         true
     }
 

@@ -1,13 +1,14 @@
 //! The specification of consensus: at most one value is chosen.
 
 mod bugs;
+mod words;
 
 use bisim_models::paxos::consensus::Consensus;
 
 use crate::evidence::Target;
 use crate::shared::entry::Entry;
 
-pub(crate) const ENTRY: Entry = Entry::new(target);
+pub(crate) const ENTRY: Entry = Entry::new(target).with_rewording(words::reword);
 
 /// Returns the target `consensus`: its model, checks and seeded bugs.
 fn target() -> Target {

@@ -1,7 +1,7 @@
 //! The steps, messages and state of Multi-Paxos's model and code, in plain words.
 
 use crate::paxos::paxos::words::chosen_values;
-use crate::shared::consensus::words::Words;
+use crate::shared::words::{Code, Words};
 
 pub(super) const WORDS: Words = Words {
     noun: "node",
@@ -26,15 +26,25 @@ pub(super) const WORDS: Words = Words {
         ("Behind", "a request for the slots after {1} in ballot {0}"),
         ("Decided", "the decisions up to slot {1} in ballot {0}"),
         ("Refused", "a refusal that names ballot {}"),
+        ("Follower", "follower"),
+        ("Candidate", "candidate"),
+        ("Leader", "leader"),
         ("Election", "times out"),
         ("Heartbeat", "is due for a heartbeat"),
     ],
     fields: &[
         ("server.durable.hard", "promises ballot {}"),
         ("server.role=Leader", "becomes the leader"),
+        ("server.role=Candidate", "becomes a candidate"),
         ("server.durable.log", "now has the votes {}"),
         ("server.decided", "learns the decisions up to slot {}"),
     ],
     details: &[],
     ending: chosen_values,
+    code: Code {
+        states: &["is a {server.role} with the promise {server.durable.hard} and the votes \
+            {server.durable.log}, decided up to slot {server.decided}"],
+        disks: &["the promise {hard} and the votes {log}"],
+        ..Code::NONE
+    },
 };

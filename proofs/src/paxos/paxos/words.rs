@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use bisim_models::common::Params;
 
 use crate::report::Trace;
-use crate::shared::consensus::words::Words;
 use crate::shared::sentences::{last_states, named};
+use crate::shared::words::{Code, Words};
 
 pub(super) const WORDS: Words = Words {
     noun: "node",
@@ -42,6 +42,14 @@ pub(super) const WORDS: Words = Words {
     ],
     details: &[("max_bal", "promised ballot")],
     ending: chosen_values,
+    code: Code {
+        states: &[
+            "has promised ballot {acceptor.promised}, with the vote {acceptor.accepted}",
+            "has last tried ballot {proposer.tried}",
+        ],
+        disks: &["the promise {promised}, the vote {accepted} and its own last ballot {tried}"],
+        ..Code::NONE
+    },
 };
 
 /// Lists the values that a quorum has voted for, at the end of a run of Paxos or Multi-Paxos.

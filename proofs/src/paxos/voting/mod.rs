@@ -2,6 +2,7 @@
 
 mod bugs;
 mod mapping;
+mod words;
 
 use bisim_models::paxos::voting::Voting;
 
@@ -11,7 +12,7 @@ use crate::shared::entry::Entry;
 
 use mapping::VotingRefinesConsensus;
 
-pub(crate) const ENTRY: Entry = Entry::new(target);
+pub(crate) const ENTRY: Entry = Entry::new(target).with_rewording(words::reword);
 
 /// Returns the target `voting`: its model, checks and seeded bugs.
 fn target() -> Target {

@@ -2,7 +2,7 @@
 
 mod ending;
 
-use crate::shared::consensus::words::Words;
+use crate::shared::words::{Code, Words};
 
 const SERVER: &str = "is a {volatile.state} in term {durable.current_term} with the log \
     {durable.log}, the vote {durable.voted_for} and commit index {volatile.commit_index}";
@@ -86,6 +86,9 @@ pub(super) const WORDS: Words = Words {
             "a snapshot up to index {last_included_index} \
              (term {term}, last term {last_included_term})",
         ),
+        ("Follower", "follower"),
+        ("Candidate", "candidate"),
+        ("Leader", "leader"),
         ("Election", "times out"),
         ("Heartbeat", "is due for a heartbeat"),
         ("Lease", "reaches the end of its lease"),
@@ -98,13 +101,14 @@ pub(super) const WORDS: Words = Words {
         ("durable.voted_for", "votes for {}"),
         ("durable.log", "now has the log {}"),
         ("volatile.commit_index", "sets its commit index to {}"),
-        ("core.server.hard.current_term", "enters term {}"),
-        ("core.server.role=Leader", "becomes the leader"),
-        ("core.server.role=Follower", "becomes a follower"),
-        ("core.server.hard.voted_for=none", ""),
-        ("core.server.hard.voted_for", "votes for {}"),
-        ("core.server.log", "now has the log {}"),
-        ("core.server.commit_index", "sets its commit index to {}"),
+        ("server.hard.current_term", "enters term {}"),
+        ("server.role=Leader", "becomes the leader"),
+        ("server.role=Follower", "becomes a follower"),
+        ("server.hard.voted_for=none", ""),
+        ("server.hard.voted_for", "votes for {}"),
+        ("server.log", "now has the log {}"),
+        ("server.commit_index", "sets its commit index to {}"),
+        ("replicated.machine", "applies commands until its state is {}"),
     ],
     details: &[
         ("durable.voted_for", "vote"),
@@ -114,4 +118,10 @@ pub(super) const WORDS: Words = Words {
         ("*.mcommit_index", "commit index"),
     ],
     ending: ending::describe,
+    code: Code {
+        states: &["is a {server.role} in term {server.hard.current_term} with the log \
+            {server.log}, the vote {server.hard.voted_for} and commit index {server.commit_index}"],
+        disks: &["term {hard.current_term}, the vote {hard.voted_for} and the log {log}"],
+        ..Code::NONE
+    },
 };

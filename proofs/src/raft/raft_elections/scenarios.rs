@@ -280,7 +280,7 @@ impl Conformance for Lockstep {
         if let Some(run @ Run { failed: Some(failed), .. }) = &failing {
             let trace = run.trace();
             report.verdict = Verdict::Violated;
-            report.divergence = Some(failed.to_string());
+            report.divergence = Some(failed.to_string().into());
             report.file = Some(TraceFile {
                 schema: TraceFile::SCHEMA,
                 target: TARGET.to_owned(),
@@ -315,6 +315,6 @@ impl Conformance for Lockstep {
         }
         let verdict = if run.failed.is_some() { Verdict::Violated } else { Verdict::Holds };
         let replayed = Replayed::new(verdict, run.trace());
-        Ok(Replayed { why: run.failed.map(|failed| failed.why), ..replayed })
+        Ok(Replayed { why: run.failed.map(|failed| failed.why.into()), ..replayed })
     }
 }

@@ -1,13 +1,14 @@
 //! The alternating bit protocol.
 
 mod bugs;
+mod words;
 
 use bisim_models::rpc::alternating_bit::AlternatingBit;
 
 use crate::evidence::Target;
 use crate::shared::entry::Entry;
 
-pub(crate) const ENTRY: Entry = Entry::new(target);
+pub(crate) const ENTRY: Entry = Entry::new(target).with_rewording(words::reword);
 
 /// Returns the target `alternating-bit`: its model, checks and seeded bugs.
 fn target() -> Target {

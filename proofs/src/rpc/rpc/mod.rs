@@ -14,7 +14,8 @@ use crate::simulation::shipped;
 pub use mapping::RpcNodes;
 pub use scenarios::{RpcScope, SimulatedRpc};
 
-pub(crate) const ENTRY: Entry = Entry::new(target).with_rewording(words::reword);
+pub(crate) const ENTRY: Entry =
+    Entry::new(target).with_rewording(words::reword).with_words_of_code(&words::CODE);
 
 /// Returns the target `rpc`: its model, checks and seeded bugs.
 pub fn target() -> Target {

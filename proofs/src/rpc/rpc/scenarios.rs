@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use crate::cluster::{Role, scope};
 use crate::simulation::{Answers, Local, Rng, Turn};
 
-pub(super) use giving_up::SimulatedCallers;
+pub(super) use giving_up::{SimulatedCallers, TOO_MANY_ANSWERS};
 
 /// The call semantics that a server can guarantee, in the order of the model's `Semantics::ALL`.
 pub(super) const PROMISES: [Semantics; 3] =

@@ -4,6 +4,7 @@ use bisim_models::rpc::rpc::{Action, CallId, Epoch, Message, Semantics, State};
 
 use crate::report::{Trace, counted};
 use crate::shared::sentences::{self, each, fault_first, listed, named, news};
+use crate::shared::words::{Code, Words};
 
 pub(super) fn reword(trace: &Trace) -> Option<Trace> {
     sentences::reword(trace, describe, sentence)
@@ -61,8 +62,7 @@ fn table(state: &State) -> String {
 /// Says for which epoch of the server a request is meant, under the semantics that checks it.
 fn meant_for(state: &State, bound: Epoch) -> String {
     match (state.semantics, bound) {
-        (Semantics::AtMostOnce, 0) => ", which names no epoch of the server".to_owned(),
-        (Semantics::AtMostOnce, _) => format!(", which names epoch {bound} of the server"),
+        (Semantics::AtMostOnce, _) => format!(", which is meant for epoch {bound} of the server"),
         _ => String::new(),
     }
 }
@@ -117,3 +117,24 @@ fn sentence(before: &State, action: Action, after: &State) -> Option<String> {
     };
     Some(event + &news(&table(before), &table(after)))
 }
+
+/// The events of the code.
+pub(super) const CODE: Words = Words {
+    noun: "client",
+    values: &[
+        ("Call id", "call {id.number} of epoch {id.epoch} (it awaits the calls from {first} on)"),
+        ("Call", "{}"),
+        ("CallBehindLost", "{}, after a call that never arrives"),
+        ("GiveUp", "nothing, and to give up call {number}"),
+        ("Answer", "the result {output} of call {id.number}"),
+        ("Refusal", "a refusal of call {id.number}, which names epoch {epoch}"),
+        ("Returned", "the result {output} of call {id.number}"),
+        ("Unknown", "the news that the outcome of call {id.number} is unknown"),
+    ],
+    fields: &[
+        ("Client.epoch", "enters epoch {}"),
+        ("Server.state.machine", "executes the call, which makes its state {}"),
+    ],
+    code: Code { server: Some("the server"), asked: "is asked to call with {}", ..Code::NONE },
+    ..Words::NONE
+};

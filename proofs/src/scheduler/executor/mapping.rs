@@ -5,6 +5,7 @@
 
 use bisim_models::scheduler::executor::{Action, Shutdown, State, Status, Worker};
 
+use crate::report::Reason;
 use crate::scheduler::tasks::{Call, Joined, Outcome, SHUTS_DOWN, TaskStep};
 use crate::threads::{At, Mapping};
 
@@ -99,7 +100,7 @@ impl ExecutorMapping {
 }
 
 impl Mapping<ExecutorAlgorithm> for ExecutorMapping {
-    fn actions(&mut self, at: &Place<'_>, step: &TaskStep) -> Result<Vec<Action>, String> {
+    fn actions(&mut self, at: &Place<'_>, step: &TaskStep) -> Result<Vec<Action>, Reason> {
         if matches!(step, TaskStep::Channel(_)) {
             return Ok(Vec::new());
         }
@@ -151,11 +152,11 @@ impl Mapping<ExecutorAlgorithm> for ExecutorMapping {
         at: &Place<'_>,
         _: Option<&(State, Action)>,
         outcome: Outcome,
-    ) -> Result<(), String> {
+    ) -> Result<(), Reason> {
         if self.phase == Phase::Open
             && let Outcome::Submitted(false) | Outcome::Joined(Some(Joined::Cancelled)) = outcome
         {
-            return Err("no shutdown has begun".to_owned());
+            return Err("no shutdown has begun".into());
         }
         let (Call::Join { task }, Outcome::Joined(Some(joined))) = (at.call()?, outcome) else {
             return Ok(());
@@ -172,6 +173,6 @@ impl Mapping<ExecutorAlgorithm> for ExecutorMapping {
         if right {
             return Ok(());
         }
-        Err(format!("task {task} is {joined:?}, in the model {model:?}"))
+        Err(format!("task {task} is {joined:?}, in the model {model:?}").into())
     }
 }

@@ -8,7 +8,7 @@ use bisim_models::common::{Disabled, Spec as _};
 use bisim_models::scheduler::lease_queue::{Action, LeaseQueue, Message as Sent, Task};
 
 use super::mapping::{Asked, LeaseQueueNodes, asked};
-use super::scenarios::{ATTEMPTS, QueueNode, SAME_ATTEMPT, SimulatedQueue};
+use super::scenarios::{ATTEMPTS, QueueNode, SAME_ATTEMPT, SimulatedQueue, WRONGLY_REFUSED};
 use crate::checker::step_with;
 use crate::cluster::{NodeMutation, Nodes, Role, txn_in};
 use crate::evidence::{Bug, explored, known};
@@ -179,7 +179,7 @@ fn trusts_the_list() -> Bug {
 }
 
 fn takes_back_any_claim() -> Bug {
-    let code = Code::on_arrival(|_, _, message| {
+    let code = Code::on_sending(|_, message| {
         if let Some(txn) = txn_in(message)
             && let Some(Compare { property: Property::Lease(_), .. }) = txn.compare.first()
         {
@@ -215,5 +215,5 @@ fn error_means_unchanged() -> Bug {
              applied it",
         )
         .source("etcd-io/etcd 16659")
-        .killed_by([edges, schedules, simulated::<SimulatedQueue>(code, "reported as refused")])
+        .killed_by([edges, schedules, simulated::<SimulatedQueue>(code, WRONGLY_REFUSED)])
 }

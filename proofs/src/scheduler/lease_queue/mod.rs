@@ -14,8 +14,10 @@ use crate::shared::store_clients::LateErrors as _;
 pub use mapping::LeaseQueueNodes;
 pub use scenarios::{QueueNode, SimulatedQueue};
 
-pub(crate) const ENTRY: Entry =
-    Entry::new(target).with_theorem(theorem::theorem).with_rewording(words::reword);
+pub(crate) const ENTRY: Entry = Entry::new(target)
+    .with_theorem(theorem::theorem)
+    .with_rewording(words::reword)
+    .with_words_of_code(&words::CODE);
 
 /// Returns the target: its model, its conformance checks and its seeded bugs.
 pub fn target() -> Target {

@@ -4,6 +4,7 @@ use bisim_models::scheduler::lease_queue::{Action, Run, State, Task};
 
 use crate::report::{Trace, counted};
 use crate::shared::sentences;
+use crate::shared::words::{Words, store};
 
 pub(super) fn reword(trace: &Trace) -> Option<Trace> {
     sentences::reword(trace, describe, sentence)
@@ -55,3 +56,31 @@ fn sentence(before: &State, action: Action, after: &State) -> Option<String> {
     let changed = tasks(before).zip(tasks(after)).filter(|(old, new)| old != new);
     Some(changed.fold(event, |text, (_, new)| format!("{text}; now {new}")))
 }
+
+/// The events of the code. Its clients and the store word their messages as the store does.
+pub(super) const CODE: Words = Words {
+    noun: "client",
+    values: &[
+        ("Submit", "submit task {id}"),
+        ("Work", "work with lease {lease}"),
+        ("Complete", "complete its task"),
+        ("Fail", "report that its task has failed"),
+        ("Stop", "stop"),
+        ("Claimed", "attempt {attempt} of task {id}"),
+        ("Status", "the news that the task is {}"),
+        ("Waiting", "waiting"),
+        ("Done", "done"),
+        ("Dead", "dead-lettered"),
+        ("Refused", "a refusal with the error {}"),
+        ("Lost", "the news that the lease is lost"),
+        ("Stopped", "the news that it has stopped"),
+    ],
+    fields: &[
+        ("Client.phase=Idle", "becomes idle"),
+        ("Client.phase=Looking", "looks for a task"),
+        ("Client.phase=Running", "runs the task"),
+        ("Client.phase=Leaving", "starts to give up its lease"),
+    ],
+    code: store::CODE,
+    ..Words::NONE
+};

@@ -1,13 +1,14 @@
 //! The checks of the allocator that grants resources to clients in a scheduled order.
 
 mod bugs;
+mod words;
 
 use bisim_models::scheduler::resource_allocator::ResourceAllocator;
 
 use crate::evidence::Target;
 use crate::shared::entry::Entry;
 
-pub(crate) const ENTRY: Entry = Entry::new(target);
+pub(crate) const ENTRY: Entry = Entry::new(target).with_rewording(words::reword);
 
 /// Returns the target: its model, its conformance checks and its seeded bugs.
 fn target() -> Target {

@@ -7,6 +7,7 @@
 use bisim_models::scheduler::sleep_protocol::{Action, Caller, State, Worker};
 use serde::{Deserialize, Serialize};
 
+use crate::report::Reason;
 use crate::threads::{At, Atomic, Mapping, Operation, same, same_sleepers};
 
 /// The bit of the task counter that says that no more tasks will come.
@@ -43,13 +44,13 @@ const WORK: usize = 2;
 const DONE: usize = 3;
 
 /// Returns the model's index of the worker that runs on `thread`.
-fn worker_of(thread: usize) -> Result<u8, String> {
+fn worker_of(thread: usize) -> Result<u8, Reason> {
     let worker = thread.checked_sub(CALLERS).and_then(|worker| u8::try_from(worker).ok());
-    worker.ok_or_else(|| format!("thread {thread} is no worker"))
+    worker.ok_or_else(|| format!("thread {thread} is no worker")).map_err(Reason::Text)
 }
 
 /// Returns the model's action for a worker's atomic operation, if it is one.
-fn of_worker(worker: u8, step: &Atomic) -> Result<Option<Action>, String> {
+fn of_worker(worker: u8, step: &Atomic) -> Result<Option<Action>, Reason> {
     use Operation::{CompareExchange, Load, Look, Refuse, Sleep, Swap};
     Ok(match (step.object, step.operation) {
         (WORK, Look { .. } | Load { .. }) => Some(Action::Recheck(worker)),
@@ -66,12 +67,12 @@ fn of_worker(worker: u8, step: &Atomic) -> Result<Option<Action>, String> {
         (EPOCH, Swap { old, new }) if old == new => Some(Action::Note(worker)),
         (EPOCH, Sleep { .. }) => Some(Action::Sleep(worker)),
         (EPOCH, Refuse { .. }) => Some(Action::Refuse(worker)),
-        _ => return Err("the model's workers have no such step".to_owned()),
+        _ => return Err("the model's workers have no such step".into()),
     })
 }
 
 /// Returns the model's action for an atomic operation of a `Push` or `Stop` call, if it is one.
-fn of_caller(caller: u8, step: &Atomic) -> Result<Option<Action>, String> {
+fn of_caller(caller: u8, step: &Atomic) -> Result<Option<Action>, Reason> {
     use Operation::{CompareExchange, Load, Look, Swap, Wake, WakeAll};
     Ok(match (step.object, step.operation) {
         (WORK, Swap { old, new }) if old == new => None,
@@ -85,7 +86,7 @@ fn of_caller(caller: u8, step: &Atomic) -> Result<Option<Action>, String> {
             Some(Action::Wake { caller, woken: woken.map(worker_of).transpose()? })
         }
         (EPOCH, WakeAll { .. }) => Some(Action::WakeAll),
-        _ => return Err("the model's callers have no such step".to_owned()),
+        _ => return Err("the model's callers have no such step".into()),
     })
 }
 
@@ -96,7 +97,7 @@ impl Mapping<SleepAlgorithm> for SleepMapping {
         &mut self,
         at: &At<'_, SleepAlgorithm>,
         step: &Atomic,
-    ) -> Result<Vec<Action>, String> {
+    ) -> Result<Vec<Action>, Reason> {
         let action = if matches!(at.call()?, Call::Serve | Call::RunOne) {
             of_worker(worker_of(at.thread)?, step)?
         } else {
@@ -112,7 +113,7 @@ impl Mapping<SleepAlgorithm> for SleepMapping {
         Ok(action.into_iter().collect())
     }
 
-    fn agrees(&mut self, at: &At<'_, SleepAlgorithm>, step: &Atomic) -> Result<(), String> {
+    fn agrees(&mut self, at: &At<'_, SleepAlgorithm>, step: &Atomic) -> Result<(), Reason> {
         word_is(at.state, step.object, step.word)?;
         if step.object != EPOCH {
             return Ok(());
@@ -127,7 +128,7 @@ impl Mapping<SleepAlgorithm> for SleepMapping {
         at: &At<'_, SleepAlgorithm>,
         last: Option<&(State, Action)>,
         _: u32,
-    ) -> Result<(), String> {
+    ) -> Result<(), Reason> {
         let last = last.map(|(_, action)| action);
         let over = match worker_of(at.thread) {
             // `RunOne` returns right after `Finish`, when the model's worker is searching again.
@@ -142,12 +143,12 @@ impl Mapping<SleepAlgorithm> for SleepMapping {
         if over {
             return Ok(());
         }
-        Err(format!("the call is over, in the model it goes on after {last:?}"))
+        Err(format!("the call is over, in the model it goes on after {last:?}").into())
     }
 }
 
 /// Checks that `word`, the value of the atomic `object`, matches the model.
-fn word_is(state: &State, object: usize, word: u32) -> Result<(), String> {
+fn word_is(state: &State, object: usize, word: u32) -> Result<(), Reason> {
     let (name, model) = match object {
         IDLE => ("the idle workers are", state.idle.into()),
         EPOCH => ("the epoch is", state.epoch.into()),

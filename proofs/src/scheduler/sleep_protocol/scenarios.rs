@@ -9,7 +9,7 @@ use proptest::prelude::Strategy;
 
 use super::mapping::{CALLERS, Call, STOP, SleepAlgorithm, SleepMapping};
 use crate::threads::{
-    Algorithm, Atomic, Compared, Group, Loom, Samples, Scenario, Shuttle, Std, System, Tell,
+    Algorithm, Atomic, Check, Compared, Group, Loom, Samples, Scenario, Shuttle, Std, System, Tell,
 };
 
 use Call::{Push, RunOne, Serve, Stop};
@@ -160,7 +160,7 @@ macro_rules! shipped {
                 if pushed == run {
                     return Ok(());
                 }
-                Err(format!("tasks: {pushed} were pushed, and {run} were run"))
+                Err(Check::Tasks.fails(format_args!("{pushed} were pushed, and {run} were run")))
             }
         }
     )*};

@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, VecDeque};
 
 use bisim_models::scheduler::task_queue::{self as model, Action, Executor, State};
 
+use crate::report::Reason;
 use crate::scheduler::tasks::{Call, Joined, Outcome, SHUTS_DOWN, TaskStep};
 use crate::threads::{At, ChannelSeen, ChannelStep, Mapping, Noted, same};
 
@@ -49,7 +50,7 @@ impl QueueMapping {
         Action::Submit
     }
 
-    fn client(&mut self, at: &Place<'_>, task: u8, noted: Noted) -> Result<Vec<Action>, String> {
+    fn client(&mut self, at: &Place<'_>, task: u8, noted: Noted) -> Result<Vec<Action>, Reason> {
         self.queue = true;
         Ok(match noted.step {
             ChannelStep::Put => vec![self.submit(at, task)],
@@ -71,11 +72,11 @@ impl QueueMapping {
                 self.queue = false;
                 Vec::new()
             }
-            _ => return Err(NO_STEP.to_owned()),
+            _ => return Err(NO_STEP.into()),
         })
     }
 
-    fn shutdown(&mut self, at: &Place<'_>, noted: Noted) -> Result<Vec<Action>, String> {
+    fn shutdown(&mut self, at: &Place<'_>, noted: Noted) -> Result<Vec<Action>, Reason> {
         let cancels = at.scenario.setup.cancels;
         // Only the first `Close` closes the queue. Cancelled tasks close their result channels too.
         self.queue = noted.step != ChannelStep::Close || !at.state.closed;
@@ -91,12 +92,12 @@ impl QueueMapping {
                 self.emptied.push(at.thread);
                 Vec::new()
             }
-            _ => return Err(NO_STEP.to_owned()),
+            _ => return Err(NO_STEP.into()),
         })
     }
 
     /// Checks that the shutdown of this thread has closed the queue, and emptied it if it cancels.
-    fn has_shut_down(&self, at: &Place<'_>) -> Result<(), String> {
+    fn has_shut_down(&self, at: &Place<'_>) -> Result<(), Reason> {
         same("the queue is closed:", true, at.state.closed)?;
         let emptied = self.emptied.contains(&at.thread);
         same("the shutdown has cancelled the queued tasks:", emptied, at.scenario.setup.cancels)
@@ -107,7 +108,7 @@ impl QueueMapping {
         at: &Place<'_>,
         executor: u8,
         step: TaskStep,
-    ) -> Result<Vec<Action>, String> {
+    ) -> Result<Vec<Action>, Reason> {
         self.queue = false;
         if self.closer == Some(executor) {
             if let TaskStep::Channel(noted) = step {
@@ -125,7 +126,8 @@ impl QueueMapping {
                 return match self.numbers.get(&task) {
                     Some(&number) if model == Executor::Running(number) => Ok(Vec::new()),
                     number => {
-                        Err(format!("it begins task {number:?}, in the model it is {model:?}"))
+                        Err(format!("it begins task {number:?}, in the model it is {model:?}")
+                            .into())
                     }
                 };
             }
@@ -157,13 +159,13 @@ impl QueueMapping {
                 self.queue = false;
                 Vec::new()
             }
-            _ => return Err(NO_STEP.to_owned()),
+            _ => return Err(NO_STEP.into()),
         })
     }
 }
 
 impl Mapping<QueueAlgorithm> for QueueMapping {
-    fn actions(&mut self, at: &Place<'_>, step: &TaskStep) -> Result<Vec<Action>, String> {
+    fn actions(&mut self, at: &Place<'_>, step: &TaskStep) -> Result<Vec<Action>, Reason> {
         if let Some(executor) = at.thread.checked_sub(at.scenario.threads()) {
             return self.executor(at, executor as u8, *step);
         }
@@ -175,11 +177,11 @@ impl Mapping<QueueAlgorithm> for QueueMapping {
                 self.queue = false;
                 Ok(Vec::new())
             }
-            _ => Err(NO_STEP.to_owned()),
+            _ => Err(NO_STEP.into()),
         }
     }
 
-    fn agrees(&mut self, at: &Place<'_>, step: &TaskStep) -> Result<(), String> {
+    fn agrees(&mut self, at: &Place<'_>, step: &TaskStep) -> Result<(), Reason> {
         let TaskStep::Channel(Noted { seen, .. }) = *step else { return Ok(()) };
         let model = ChannelSeen {
             buffered: at.state.queue.len(),
@@ -195,13 +197,13 @@ impl Mapping<QueueAlgorithm> for QueueMapping {
         at: &Place<'_>,
         _: Option<&(State, Action)>,
         outcome: Outcome,
-    ) -> Result<(), String> {
+    ) -> Result<(), Reason> {
         let task = match at.call()? {
             Call::Submit { task, .. } | Call::Join { task } => task,
             Call::ShutDown => {
                 self.has_shut_down(at)?;
                 let ended = at.state.executors.iter().all(|e| *e == Executor::Ended);
-                return if ended { Ok(()) } else { Err("it has left an executor".to_owned()) };
+                return if ended { Ok(()) } else { Err("it has left an executor".into()) };
             }
         };
         let number = self.numbers.get(&task);
@@ -215,7 +217,7 @@ impl Mapping<QueueAlgorithm> for QueueMapping {
             return Ok(());
         }
         let model = number.map(|number| at.state.outcomes[usize::from(*number)]);
-        Err(format!("task {task} is {outcome:?}, in the model {model:?}"))
+        Err(format!("task {task} is {outcome:?}, in the model {model:?}").into())
     }
 }
 

@@ -152,6 +152,21 @@ impl Sequential for Lockstep {
         &self.state
     }
 
+    fn sentence(&self, operation: &Operation) -> Option<String> {
+        let (state, started) = (&self.state, self.state.started);
+        let event = match *operation {
+            Operation::Insert(tick) => {
+                format!("inserts timer {started} for tick {}", tick.at(state))
+            }
+            Operation::Cancel(_) if started == 0 => "has no timer to cancel".to_owned(),
+            Operation::Cancel(back) => format!("cancels timer {}", started - 1 - back % started),
+            Operation::Pop(tick) => format!("pops a timer at tick {}", tick.at(state)),
+            Operation::Drain(tick) => format!("pops all timers up to tick {}", tick.at(state)),
+            Operation::Follow => "advances from event to event, until a timer expires".to_owned(),
+        };
+        Some(format!("the caller {event}"))
+    }
+
     fn take(&mut self, operation: &Operation) -> Result<Vec<usize>, Failed> {
         let started = self.state.started;
         match *operation {

@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::threads::{At, Atomic, Mapping, Operation, same};
 
+use crate::report::Reason;
 use Call::{Push, Steal, Take};
 
 /// A call that a thread makes in a scenario.
@@ -37,9 +38,9 @@ const BOTTOM: usize = 2;
 const BUFFER: usize = 3;
 
 /// Returns the model's index of the thief on `thread`. Fails for thread 0, the owner.
-fn thief_of(thread: usize) -> Result<u8, String> {
+fn thief_of(thread: usize) -> Result<u8, Reason> {
     let thief = thread.checked_sub(1).and_then(|thief| u8::try_from(thief).ok());
-    thief.ok_or_else(|| "the owner does not steal".to_owned())
+    thief.ok_or_else(|| "the owner does not steal".to_owned()).map_err(Reason::Text)
 }
 
 /// Converts a wrapping index of the code to the model's index, which may be negative.
@@ -48,7 +49,7 @@ fn signed(number: u32) -> i64 {
 }
 
 /// Checks that `word`, the value of the atomic `object`, matches the model. Ignores slots.
-fn word_is(state: &State, object: usize, word: u32) -> Result<(), String> {
+fn word_is(state: &State, object: usize, word: u32) -> Result<(), Reason> {
     let (name, model) = match object {
         TOP => ("top is", state.top.into()),
         BOTTOM => ("bottom is", state.bottom.into()),
@@ -59,7 +60,7 @@ fn word_is(state: &State, object: usize, word: u32) -> Result<(), String> {
     same(name, signed(word), model)
 }
 
-fn action(thread: usize, call: Call, step: &Atomic) -> Result<Option<Action>, String> {
+fn action(thread: usize, call: Call, step: &Atomic) -> Result<Option<Action>, Reason> {
     let thief = || thief_of(thread);
     let loads = matches!(step.operation, Operation::Look { .. } | Operation::Load { .. });
     Ok(match (call, step.object, step.operation) {
@@ -79,9 +80,9 @@ fn action(thread: usize, call: Call, step: &Atomic) -> Result<Option<Action>, St
         (Steal, BOTTOM, _) if loads => Some(Action::StealLoadBottom(thief()?)),
         (Steal, BUFFER, _) if loads => Some(Action::StealLoadBuffer(thief()?)),
         (Steal, ..) if loads => Some(Action::StealReadSlot(thief()?)),
-        (Push, TOP, _) => return Err("the model's push only reads top".to_owned()),
+        (Push, TOP, _) => return Err("the model's push only reads top".into()),
         (Push, _, Operation::Store { .. }) => Some(Action::WriteSlot),
-        _ => return Err("the model has no such step".to_owned()),
+        _ => return Err("the model has no such step".into()),
     })
 }
 
@@ -92,7 +93,7 @@ impl Mapping<DequeAlgorithm> for DequeMapping {
         &mut self,
         at: &At<'_, DequeAlgorithm>,
         step: &Atomic,
-    ) -> Result<Vec<Action>, String> {
+    ) -> Result<Vec<Action>, Reason> {
         let action = action(at.thread, at.call()?, step)?;
         match step.operation {
             Operation::Look { value: seen, .. }
@@ -104,7 +105,7 @@ impl Mapping<DequeAlgorithm> for DequeMapping {
         Ok(action.into_iter().collect())
     }
 
-    fn agrees(&mut self, at: &At<'_, DequeAlgorithm>, step: &Atomic) -> Result<(), String> {
+    fn agrees(&mut self, at: &At<'_, DequeAlgorithm>, step: &Atomic) -> Result<(), Reason> {
         word_is(at.state, step.object, step.word)
     }
 
@@ -113,18 +114,20 @@ impl Mapping<DequeAlgorithm> for DequeMapping {
         at: &At<'_, DequeAlgorithm>,
         _: Option<&(State, Action)>,
         task: u32,
-    ) -> Result<(), String> {
+    ) -> Result<(), Reason> {
         let idle = match thief_of(at.thread) {
             Ok(thief) => at.state.thieves[usize::from(thief)] == Thief::Idle,
             Err(_) => at.state.owner == Owner::Idle,
         };
         if !idle {
-            return Err("the call is over, in the model it goes on".to_owned());
+            return Err("the call is over, in the model it goes on".into());
         }
         let Some(task) = (task as usize).checked_sub(1) else { return Ok(()) };
         match at.state.runs.get(task) {
             Some(1) => Ok(()),
-            runs => Err(format!("task {task} was taken, in the model it is run {runs:?} times")),
+            runs => {
+                Err(format!("task {task} was taken, in the model it is run {runs:?} times").into())
+            }
         }
     }
 }

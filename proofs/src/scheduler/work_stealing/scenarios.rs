@@ -11,8 +11,8 @@ use proptest::sample::select;
 
 use super::mapping::{Call, DequeAlgorithm, DequeMapping};
 use crate::threads::{
-    Algorithm, Atomic, Compared, Group, Loom, Samples, Scenario, Shuttle, Std, Survivor, System,
-    Tell,
+    Algorithm, Atomic, Check, Compared, Group, Loom, Samples, Scenario, Shuttle, Std, Survivor,
+    System, Tell,
 };
 
 use Call::{Push, Steal, Take};
@@ -115,7 +115,7 @@ pub(super) fn each_once(pushed: u32, mut taken: Vec<u32>) -> Result<(), String> 
     if taken.iter().copied().eq(1..=pushed) {
         return Ok(());
     }
-    Err(format!("tasks: {pushed} were pushed, and {taken:?} were taken"))
+    Err(Check::Tasks.fails(format_args!("{pushed} were pushed, and {taken:?} were taken")))
 }
 
 /// Returns the numbers of the tasks that the calls took.

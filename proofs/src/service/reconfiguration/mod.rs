@@ -14,8 +14,10 @@ use crate::cluster::Schedules;
 use crate::evidence::Target;
 use crate::shared::entry::Entry;
 
-pub(crate) const ENTRY: Entry =
-    Entry::new(target).with_theorem(theorem::theorem).with_rewording(words::reword);
+pub(crate) const ENTRY: Entry = Entry::new(target)
+    .with_theorem(theorem::theorem)
+    .with_rewording(words::reword)
+    .with_words_of_code(&super::sampled::words::CODE);
 
 /// Returns the target `reconfiguration`: its model, checks and seeded bugs.
 fn target() -> Target {

@@ -9,6 +9,7 @@ mod bounds;
 mod lockstep;
 mod network;
 mod node;
+pub(crate) mod words;
 mod restart;
 mod turn;
 mod users;

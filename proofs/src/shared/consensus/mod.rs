@@ -22,7 +22,6 @@ pub(crate) mod recovery;
 pub(crate) mod situations;
 pub(crate) mod snapshots;
 mod timers;
-pub(crate) mod words;
 
 use bisim::consensus::{Consensus, Log, LogIndex, Term};
 use bisim::protocol::{Effects, Event, NodeId, Protocol, Taken};

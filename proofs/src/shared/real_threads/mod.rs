@@ -47,7 +47,9 @@ impl Conformance for RealThreads {
         while cases < options.cases.div_ceil(COST) && report.verdict == Verdict::Holds {
             match (self.case)(cases, &mut rng) {
                 Ok(made) => calls += made,
-                Err(why) => (report.verdict, report.divergence) = (Verdict::Violated, Some(why)),
+                Err(why) => {
+                    (report.verdict, report.divergence) = (Verdict::Violated, Some(why.into()))
+                }
             }
             cases += 1;
             heartbeat::beat();

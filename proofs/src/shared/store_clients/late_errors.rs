@@ -44,7 +44,7 @@ pub(crate) trait LateErrors:
     /// Returns the mutation that injects errors after writes, and passes them to the client. The
     /// store sends both the error and its real response, so the network decides which arrives.
     fn passing_on() -> NodeMutation<Self::Node> {
-        NodeMutation::on_effects(|_, event, effects, _| {
+        let errors = NodeMutation::on_effects(|_, event, effects, _| {
             // Exempt lease grants: they change no key, so no bound would limit their repetition.
             if let Event::Message { message: Message::Request { request, .. }, .. } = event
                 && !matches!(request, Request::LeaseGrant { .. })
@@ -55,7 +55,8 @@ pub(crate) trait LateErrors:
                 let message = Message::Response { id, result: Err(LATE) };
                 effects.push(Effect::Send { after, to, message });
             }
-        })
+        });
+        NodeMutation { correct: Self::asking_again, ..errors }
     }
 
     /// Returns the mutation that injects errors after writes, and makes the client retry on each.

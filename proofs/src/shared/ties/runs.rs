@@ -52,7 +52,7 @@ where
 {
     let (nodes, mut rng) = (I::new(draw(&I::scopes(), seed), None), Rng::new(seed));
     let weights: Vec<_> = I::KINDS.iter().map(|(_, weight)| u64::from(*weight)).collect();
-    let mut walk = Walk::begin(&nodes).map_err(|(_, reason)| Divergence::of(reason))?;
+    let mut walk = Walk::begin(&nodes).map_err(|(_, reason)| Divergence::of(reason.to_string()))?;
     let (initial, mut steps) = (nodes.map(walk.state()), Vec::new());
     for _ in 0..I::Abstract::CHOICES {
         let (kind, mut offered) = (weighted(&mut rng, &weights), Vec::new());
@@ -62,12 +62,12 @@ where
         let before = walk.state().clone();
         let taken = walk.take(action.clone());
         if let Err((Failure::PANIC, panic)) = taken {
-            let mut divergence = Divergence::new(&steps, panic);
+            let mut divergence = Divergence::new(&steps, panic.to_string());
             divergence.steps.push(format!("{action:?}"));
             return Err(divergence);
         }
         steps.extend(nodes.edge(&before, action).into_iter().flat_map(|(_, label)| label));
-        taken.map_err(|(_, reason)| Divergence::new(&steps, reason))?;
+        taken.map_err(|(_, reason)| Divergence::new(&steps, reason.to_string()))?;
     }
     path(spec, nodes.specification(), initial, &steps)
 }
@@ -88,7 +88,11 @@ where
         let (reason, trace) = threads::counterexample::<A>(&scenario, &failure, true);
         let lane = |step: &TraceStep| step.lane.map_or("", |lane| &trace.lanes[lane]);
         let steps = trace.stem.iter().map(|step| format!("{}: {}", lane(step), step.title()));
-        Divergence { steps: steps.collect(), reason, trace: Some(Box::new(trace)) }
+        Divergence {
+            steps: steps.collect(),
+            reason: reason.to_string(),
+            trace: Some(Box::new(trace)),
+        }
     })?;
 
     // `edges` is an unordered set of the run's model steps, so traverse it from the initial state.

@@ -2,7 +2,7 @@
 
 mod ending;
 
-use crate::shared::consensus::words::Words;
+use crate::shared::words::{Code, Words};
 
 pub(super) const WORDS: Words = Words {
     noun: "server",
@@ -51,6 +51,9 @@ pub(super) const WORDS: Words = Words {
         ("Propose", "the proposals {1} after {0}"),
         ("Ack", "an acknowledgement of {}"),
         ("Commit", "a commit of {}"),
+        ("Following", "following server {}"),
+        ("Leading", "leading"),
+        ("Looking", "looking for a leader"),
         ("Election", "times out"),
         ("Invite", "is due to invite followers"),
     ],
@@ -69,9 +72,24 @@ pub(super) const WORDS: Words = Words {
         ("server.durable.hard.accepted", "accepts epoch {}"),
         ("server.durable.hard.current", "enters epoch {}"),
         ("server.durable.log", "now has the history {}"),
+        ("server.learners.0.last_epoch=none", ""),
+        ("server.learners.0.last_epoch", "records {} as the last epoch of server 0"),
+        ("server.learners.0.accepted", "records {0} as the current epoch of server 0"),
+        ("server.learners.1.last_epoch=none", ""),
+        ("server.learners.1.last_epoch", "records {} as the last epoch of server 1"),
+        ("server.learners.1.accepted", "records {0} as the current epoch of server 1"),
+        ("server.learners.2.last_epoch=none", ""),
+        ("server.learners.2.last_epoch", "records {} as the last epoch of server 2"),
+        ("server.learners.2.accepted", "records {0} as the current epoch of server 2"),
         ("server.committed=0", "forgets what it has committed"),
         ("server.committed", "commits up to index {}"),
     ],
     details: &[],
     ending: ending::describe,
+    code: Code {
+        states: &["is {server.role} in epoch {server.durable.hard.current} with the history \
+            {server.durable.log}, and has accepted epoch {server.durable.hard.accepted}"],
+        disks: &["epoch {hard.current}, the accepted epoch {hard.accepted} and the history {log}"],
+        ..Code::NONE
+    },
 };

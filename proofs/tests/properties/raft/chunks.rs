@@ -354,7 +354,7 @@ pub(super) fn hold(searches: &[Bounds]) -> Checked {
             let trace = report.violated().and_then(|property| property.trace.as_ref());
             let verdict = report.conclusion();
             let why = verdict.split_once(": ").map_or(&*verdict, |(_, why)| why);
-            return Err(Failure::of_run("", &format!("{why}\nwithin {bounds:?}"), trace));
+            return Err(Failure::of_run("", &format!("{why}\nwithin {bounds:?}").into(), trace));
         }
     }
     Ok(Completion::Completed)

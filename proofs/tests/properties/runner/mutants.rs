@@ -5,8 +5,7 @@ use std::collections::BTreeSet;
 use bisim_models::common::Preset;
 use bisim_proofs::checker::Verdict;
 use bisim_proofs::evidence::{BugOptions, Mutant, Target};
-use bisim_proofs::report::{TraceFile, render};
-use bisim_proofs::targets::{Explanation, in_words};
+use bisim_proofs::report::TraceFile;
 use libtest_mimic::Completion;
 
 use super::{Checked, Family};
@@ -53,14 +52,6 @@ fn kill(target: &Target, slug: &'static str, mutant: &Mutant) -> Result<(), Stri
         ));
     }
     let Some((file, trace)) = fate.file.zip(fate.trace) else { return Ok(()) };
-    // A value without a wording keeps its raw form, in which fields are written as `name=value`.
-    let events = in_words(target.name(), &trace).map(|events| render(&events, "✗"));
-    if let Some(events) = events.filter(|events| events.contains('=')) {
-        return Err(format!(
-            "a step has no sentence; add one to {}/words.rs:\n{events}",
-            target.proofs()
-        ));
-    }
     let replayed =
         target.replay(&file).map_err(|why| format!("the mutant's trace does not replay: {why}"))?;
     if (replayed.verdict, &replayed.trace) != (Verdict::Violated, &trace) {
@@ -69,11 +60,8 @@ fn kill(target: &Target, slug: &'static str, mutant: &Mutant) -> Result<(), Stri
             replayed.verdict
         ));
     }
-    if mutant.system.model().is_none() {
-        let why = replayed.why.unwrap_or_default();
-        if Explanation::new(target.name(), &why, &trace, "✗").headline.is_empty() {
-            return Err("the replay of the mutant's trace gives no reason".to_owned());
-        }
+    if mutant.system.model().is_none() && replayed.why.is_none() {
+        return Err("the replay of the mutant's trace gives no reason".to_owned());
     }
     match target.replay(&TraceFile { bug: None, ..file }) {
         Ok(right) if right.verdict == Verdict::Violated => {

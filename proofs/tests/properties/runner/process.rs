@@ -152,7 +152,7 @@ fn abandon(why: &str) -> ! {
     // A thread that panics may leave the others waiting for it.
     let panic = latest_panic().map(|panic| format!("before that, a thread {panic}"));
     let lines: Vec<_> = [Some(why.to_owned()), panic, remarks].into_iter().flatten().collect();
-    print(&Err(Failure::of_run(&target(), &lines.join("\n"), trace.as_ref())));
+    print(&Err(Failure::of_run(&target(), &lines.join("\n").into(), trace.as_ref())));
     process::exit(1)
 }
 

@@ -311,7 +311,7 @@ fn kill(target: &Target, slug: &'static str, evidence: Evidence) -> Checked {
     let mutant = mutants.rfind(|mutant| mutant.evidence == evidence).expect("the bug has it");
     let fate = mutant.run(slug, &BugOptions::default());
     let replayed = target.replay(fate.file.as_ref().expect("the mutant is killed"));
-    let divergence = replayed.expect("its trace replays").why.or(Some(fate.by));
+    let divergence = replayed.expect("its trace replays").why.or(Some(fate.by.into()));
     let report = ConformReport::new(target.name(), evidence, slug);
     Err(Failure::of_code(&ConformReport {
         divergence,

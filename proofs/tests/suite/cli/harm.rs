@@ -7,8 +7,7 @@ use bisim_proofs::evidence::Evidence;
 use bisim_proofs::targets::targets;
 use serde_json::Value;
 
-use super::{bisim, exit, folder, stdout};
-use crate::models::sentences::has_code;
+use super::{bisim, exit, folder, lessons, stdout};
 
 /// The targets whose bugs together take a minute or more.
 const SLOW_TARGETS: [&str; 6] =
@@ -89,7 +88,7 @@ fn each_bug_shows_its_harm(name: &str, is_slow: bool) {
     for target in targets().iter().filter(|it| SLOW_TARGETS.contains(&it.name()) == is_slow) {
         for (bug, mutant) in target.bugs.iter().filter_map(|bug| Some((bug, bug.harm()?))) {
             let text = report(&folder, &format!("{} --bug {}", target.name(), bug.slug));
-            let has_run = text.contains(" counterexample: ");
+            let has_run = !text.contains(" no run reaches ");
             let verb = if has_run { "violates" } else { "reaches" };
             let harm = format!("run {verb} \"{}\"", mutant.check);
             let rest = after(&text, &[" bug ", " source ", &harm, " rule ", " chapter "]);
@@ -101,7 +100,8 @@ fn each_bug_shows_its_harm(name: &str, is_slow: bool) {
             let rule = after(&text, &[" rule "]);
             assert!(!text.contains("](") && !rule.contains('*'), "Markdown is left: {text}");
             let raw = raw_word(&text);
-            assert_eq!(raw.is_some(), has_run && !has_code(target), "{raw:?} in {text}");
+            assert_eq!(raw, None, "{text}");
+            lessons::check_mark_in_model(&folder, target, &text);
             let only_lists = text.contains("at the end, server 0 is ");
             assert!(!only_lists, "the ending does not say what is wrong: {text}");
 
@@ -128,7 +128,15 @@ fn deep_each_slow_bug_shows_its_harm() {
 fn a_report_has_the_steps_the_cause_and_the_harm_before_the_statistics() {
     let folder = folder("harm-parts");
     for (args, parts) in [
-        ("peterson --bug classics/turn-before-flag", &["▶ 2 ", "pc: [Cs,Cs]", "\"flags\" (a "][..]),
+        (
+            "peterson --bug classics/turn-before-flag",
+            &[
+                "▶ 2 ",
+                "gives the turn away [A1]",
+                "process 1 is in the critical section",
+                "\"flags\" (a ",
+            ][..],
+        ),
         ("paxos --bug paxos/half-is-a-quorum", &["value 0 is chosen", "value 1 is chosen"]),
         ("paxos --bug paxos/forgets-promise", &["below: a node restarts", ") ▶"]),
         ("hash-ring --bug hash_ring/key-modulo-nodes --set slots=4", &["move from node"]),
@@ -142,7 +150,7 @@ fn a_report_has_the_steps_the_cause_and_the_harm_before_the_statistics() {
         ("--bug counter/changed-since", &["(step 3 below: ", "would erase that add) ▶ 3 "]),
         ("--bug lock/late-look", &["sleeps although it could take the lock"]),
         ("--bug channel/room-unannounced", &["waits although the buffer has room"]),
-        ("--bug rpc/same-bit", &["LoseMsg", "violates \"SentLeadsToRcvd\""]),
+        ("--bug rpc/same-bit", &["[LoseMsg]", "violates \"SentLeadsToRcvd\""]),
         ("--bug service/announces-early", &["has founders=2", "a handover to node 0"]),
         ("task-queue --bug scheduler/runs-under-the-lock", &["each step is correct"]),
         ("paxos --bug paxos/forgets-promise --max-states 99", &["but not within the first 99"]),

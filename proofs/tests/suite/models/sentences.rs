@@ -1,4 +1,4 @@
-//! Every action of a model that has code has a sentence.
+//! Every action of a model has a sentence.
 
 use std::collections::BTreeSet;
 
@@ -62,9 +62,9 @@ fn worded_actions(target: &Target, constants: &[(&str, u32)]) -> BTreeSet<String
 }
 
 #[test]
-fn every_action_of_a_model_with_code_has_a_sentence() {
+fn every_action_of_a_model_has_a_sentence() {
     let mut missed = Vec::new();
-    for target in targets().iter().filter(|it| has_code(it)) {
+    for target in &targets() {
         let mut worded = worded_actions(target, &[]);
         for (_, constants) in VARIANTS.iter().filter(|(name, _)| *name == target.name()) {
             worded.extend(worded_actions(target, constants));
@@ -77,8 +77,4 @@ fn every_action_of_a_model_with_code_has_a_sentence() {
     // Only a seeded bug enables this action.
     missed.retain(|it| *it != ("zab", "FilterNonexistentMessage"));
     assert_eq!(missed, [], "no walk reaches these actions: extend VARIANTS in {}", file!());
-}
-
-pub(crate) fn has_code(target: &Target) -> bool {
-    target.files.iter().any(|file| file.starts_with("impls/"))
 }

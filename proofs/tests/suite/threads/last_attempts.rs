@@ -19,6 +19,7 @@ use bisim_proofs::threads::{
     ScenarioOf, What, explore,
 };
 
+use bisim_proofs::report::Reason;
 use model::{Action, WithLastAttempts, for_each_candidate};
 
 const FOUND: &str = "the call succeeds after its deadline";
@@ -33,7 +34,7 @@ impl<A: Algorithm<Step = Atomic, Outcome = bool>> Observer<A> for LateSuccess {
         self.has_expired = false;
     }
 
-    fn event(&mut self, event: &EventOf<A>) -> Result<(), String> {
+    fn event(&mut self, event: &EventOf<A>) -> Result<(), Reason> {
         match &event.what {
             What::Step(step) => self.has_expired |= step.operation == Operation::Expire,
             What::End(true) if event.thread == 1 && self.has_expired => return Err(FOUND.into()),
@@ -42,7 +43,7 @@ impl<A: Algorithm<Step = Atomic, Outcome = bool>> Observer<A> for LateSuccess {
         Ok(())
     }
 
-    fn end(&mut self) -> Result<(), String> {
+    fn end(&mut self) -> Result<(), Reason> {
         Ok(())
     }
 }

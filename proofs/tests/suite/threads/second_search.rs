@@ -13,11 +13,12 @@ use bisim_proofs::evidence::BugOptions;
 use bisim_proofs::lock::mutex::MutexAlgorithm;
 use bisim_proofs::lock::{Counted, RawLock};
 use bisim_proofs::threads::{
-    Algorithm, Bounds, EventOf, Loom, Observer, Runtime, Scenario, System, Tell, Unobserved, Word,
-    explore, interleaved,
+    Algorithm, Bounds, Check, EventOf, Loom, Observer, Runtime, Scenario, System, Tell, Unobserved,
+    Word, explore, interleaved,
 };
 
 use super::alone;
+use bisim_proofs::report::Reason;
 
 type LoomWord = <Loom as Runtime>::Word;
 
@@ -59,7 +60,7 @@ fn a_wrong_ticket_lock_fails_in_both_orders_and_its_traces_replay() {
     let try_first: fn() -> _ = || Scenario::new([&[TryLock], &[Lock]]);
     for scenario in [try_first, || Scenario::new([&[Lock], &[TryLock]])] {
         assert!(alone::<MutexAlgorithm, Right>(&scenario(), None).exhaustive);
-        let mutant = interleaved::<MutexAlgorithm, Wrong>(scenario).failing("mutual exclusion");
+        let mutant = interleaved::<MutexAlgorithm, Wrong>(scenario).failing(Check::MutualExclusion);
         let fate = mutant.run("lock/relaxed-try", &BugOptions::default());
         assert!(mutant.is_killed(&fate), "{}", fate.by);
         assert_eq!(mutant.system.replay(&fate.file.unwrap()).unwrap().verdict, Verdict::Violated);
@@ -135,12 +136,12 @@ impl<A: Algorithm> Observer<A> for Behaviours {
         self.executions += 1;
     }
 
-    fn event(&mut self, event: &EventOf<A>) -> Result<(), String> {
+    fn event(&mut self, event: &EventOf<A>) -> Result<(), Reason> {
         self.current[event.thread].push(format!("{:?}", event.what));
-        if self.rejected == Some(self.executions) { Err("rejected".to_owned()) } else { Ok(()) }
+        if self.rejected == Some(self.executions) { Err("rejected".into()) } else { Ok(()) }
     }
 
-    fn end(&mut self) -> Result<(), String> {
+    fn end(&mut self) -> Result<(), Reason> {
         self.all.lock().expect("no holder panics").insert(std::mem::take(&mut self.current));
         Ok(())
     }

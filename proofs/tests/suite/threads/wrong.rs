@@ -16,13 +16,14 @@ use bisim_proofs::checker::Mutation;
 use bisim_proofs::counter::striped_counter::{self, StripedAlgorithm};
 use bisim_proofs::lock::actor_lock::{ActorLockAlgorithm, clients};
 use bisim_proofs::lock::mutex::MutexAlgorithm;
+use bisim_proofs::report::Reason;
 use bisim_proofs::scheduler::executor::ExecutorAlgorithm;
 use bisim_proofs::scheduler::sleep_protocol::{Call as Sleeper, SleepAlgorithm};
 use bisim_proofs::scheduler::task_queue::QueueAlgorithm;
 use bisim_proofs::scheduler::work_stealing::{Call as Deque, DequeAlgorithm};
 use bisim_proofs::threads::{
-    ActionOf, Algorithm, At, Bounds, Choices, Lockstep, Mapping, Scenario, ScenarioOf, StateOf,
-    What, counterexample, explore, model_of, sample, sampled,
+    ActionOf, Algorithm, At, Bounds, Check, Choices, Lockstep, Mapping, Scenario, ScenarioOf,
+    StateOf, What, counterexample, explore, model_of, sample, sampled,
 };
 
 type Channel = ChannelAlgorithm<channel_model::Channel>;
@@ -59,7 +60,7 @@ fn mistaken<A: Algorithm, E: Mistake<A>>(actions: Vec<ActionOf<A>>) -> Vec<Actio
 impl<A: Algorithm, E: Mistake<A>> Mapping<A> for Wrong<A, E> {
     const LOADS: bool = A::Mapping::LOADS;
 
-    fn actions(&mut self, at: &At<'_, A>, step: &A::Step) -> Result<Vec<ActionOf<A>>, String> {
+    fn actions(&mut self, at: &At<'_, A>, step: &A::Step) -> Result<Vec<ActionOf<A>>, Reason> {
         self.0.actions(at, step).map(mistaken::<A, E>)
     }
 
@@ -72,7 +73,7 @@ impl<A: Algorithm, E: Mistake<A>> Mapping<A> for Wrong<A, E> {
         self.0.last_attempt(at, previous, actions)
     }
 
-    fn agrees(&mut self, at: &At<'_, A>, step: &A::Step) -> Result<(), String> {
+    fn agrees(&mut self, at: &At<'_, A>, step: &A::Step) -> Result<(), Reason> {
         let mut state = at.state.clone();
         E::state(&mut state);
         let At { scenario, thread, call, .. } = *at;
@@ -92,7 +93,7 @@ impl<A: Algorithm, E: Mistake<A>> Mapping<A> for Wrong<A, E> {
         at: &At<'_, A>,
         last: Option<&(StateOf<A>, ActionOf<A>)>,
         outcome: A::Outcome,
-    ) -> Result<(), String> {
+    ) -> Result<(), Reason> {
         self.0.returned(at, last, E::outcome(outcome))
     }
 }
@@ -229,8 +230,9 @@ fn a_trace_ends_at_the_step_that_diverged() {
     let mut failure = seen.failure.unwrap();
     let push = failure.events.iter().position(|event| event.what == What::Begin(Deque::Push));
     failure.events[push.unwrap()].what = What::Begin(Deque::Take);
-    failure.what = "lost wake-up".to_owned();
-    let (text, trace) = counterexample::<DequeAlgorithm>(&scenario, &failure, true);
+    (failure.kind, failure.reason) = (Check::LostWakeUp, "lost wake-up".into());
+    let (reason, trace) = counterexample::<DequeAlgorithm>(&scenario, &failure, true);
+    let text = reason.to_string();
     assert!(text.starts_with("divergence") && text.contains("later fails: lost wake-up"), "{text}");
     assert!(text.contains(&trace.stem.last().unwrap().title()), "{text}");
     assert!(trace.len() < failure.events.len(), "{trace:?}");

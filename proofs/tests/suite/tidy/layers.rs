@@ -11,7 +11,7 @@ const CONFORMANCE: &str = "progress panics annotations cases rng evidence schedu
 
 /// The modules of `bisim-proofs`, likewise. A family stands at the position of `FAMILY`.
 const PROOFS: &str = "evidence exclusion cluster simulation real_threads ties store_clients \
-    sentences consensus entry FAMILY catalogue targets theorems cli";
+    sentences words consensus entry FAMILY catalogue targets theorems cli";
 
 /// The modules of `bisim-history`, likewise. `lib` stands for the types that its root re-exports.
 const HISTORY: &str = "budget error record value datum specification object options \

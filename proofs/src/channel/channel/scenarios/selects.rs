@@ -9,8 +9,8 @@ use bisim_models::channel::channel::Channel;
 use serde::{Deserialize, Serialize};
 
 use crate::threads::{
-    Absent, Algorithm, Compared, Group, Loom, Noted, Samples, Scenario, Setup, Shuttle, System,
-    Tell, Unmapped,
+    Absent, Algorithm, Check, Compared, Group, Loom, Noted, Samples, Scenario, Setup, Shuttle,
+    System, Tell, Unmapped,
 };
 
 use Act::{Close, Select as Selects, Send as Sends};
@@ -124,10 +124,10 @@ impl System<SelectAlgorithm> for Threads {
             Case::ClosedMeanwhile => (sent, received) == (0, 0),
         };
         if !right {
-            return Err(format!("values: sent {sent}, received {received}"));
+            return Err(Check::Values.fails(format_args!("sent {sent}, received {received}")));
         }
         if Arc::strong_count(&self.token) != 1 {
-            return Err("values: one was not dropped".to_owned());
+            return Err(Check::Values.fails("one was not dropped"));
         }
         Ok(())
     }
@@ -140,7 +140,8 @@ fn either(token: &Token, sender: &Sender<Token>, receiver: &Receiver<Token>) -> 
         .send(sender, &mut slot, |sent| (u8::from(sent.is_ok()), 0))
         .recv(receiver, |received| (0, u8::from(received.is_ok())))
         .wait();
-    assert!(slot.is_none() == (passed.0 == 1), "values: the slot does not agree with the case");
+    Check::Values
+        .assert(slot.is_none() == (passed.0 == 1), "the slot does not agree with the case");
     passed
 }
 

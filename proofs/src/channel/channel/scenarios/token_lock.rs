@@ -13,6 +13,7 @@ use crate::threads::{
     Shuttle, System, TIMEOUT, Tell, pairs, same,
 };
 
+use crate::report::Reason;
 use Call::{Lock, TimedLock, TryLock};
 
 /// The conformance check of `TokenLock`. Locking sends a token, and unlocking receives it.
@@ -63,7 +64,7 @@ fn holds(state: &State, thread: u8) -> bool {
 }
 
 impl Mapping<TokenLockAlgorithm> for TokenLockMapping {
-    fn actions(&mut self, at: &Place<'_>, noted: &Noted) -> Result<Vec<Action>, String> {
+    fn actions(&mut self, at: &Place<'_>, noted: &Noted) -> Result<Vec<Action>, Reason> {
         let (action, call) = (action_of(at.number(), noted.step), at.call()?);
         let fits = match action {
             Action::Put { .. } | Action::Expire { .. } | Action::Return { .. } => true,
@@ -72,10 +73,12 @@ impl Mapping<TokenLockAlgorithm> for TokenLockMapping {
             Action::Take { thread } => holds(at.state, thread),
             _ => false,
         };
-        fits.then(|| vec![action]).ok_or_else(|| "a lock has no such step here".to_owned())
+        fits.then(|| vec![action])
+            .ok_or_else(|| "a lock has no such step here".to_owned())
+            .map_err(Reason::Text)
     }
 
-    fn agrees(&mut self, at: &Place<'_>, noted: &Noted) -> Result<(), String> {
+    fn agrees(&mut self, at: &Place<'_>, noted: &Noted) -> Result<(), Reason> {
         agrees(noted, at.state)
     }
 
@@ -84,12 +87,12 @@ impl Mapping<TokenLockAlgorithm> for TokenLockMapping {
         at: &Place<'_>,
         last: Option<&(State, Action)>,
         taken: bool,
-    ) -> Result<(), String> {
+    ) -> Result<(), Reason> {
         same("the thread is", Pc::Idle, at.state.threads[at.thread].pc)?;
         let model = match last.and_then(|(before, action)| outcome(before, action)) {
             Some(Outcome::Received(_)) => true,
             Some(Outcome::Full) => false,
-            other => return Err(format!("the call ends, in the model with {other:?}")),
+            other => return Err(format!("the call ends, in the model with {other:?}").into()),
         };
         same("the lock was taken:", taken, model)
     }

@@ -8,7 +8,7 @@ use bisim_models::channel::channel::{Outcome, State};
 
 use super::super::mapping::{Buffered, ChannelAlgorithm};
 use super::{Call, Capacity};
-use crate::threads::{Loom, Plain, Runtime, Scenario, Shuttle, Std, System, TIMEOUT, Tell};
+use crate::threads::{Check, Loom, Plain, Runtime, Scenario, Shuttle, Std, System, TIMEOUT, Tell};
 
 /// A value that counts its drops.
 #[derive(Debug)]
@@ -79,7 +79,7 @@ macro_rules! shipped {
                 };
                 let id = value.value;
                 let back = |value: Tracked, outcome| {
-                    assert!(value.value == id, "values: another value came back");
+                    Check::Values.assert(value.value == id, "another value came back");
                     outcome
                 };
                 match call {
@@ -165,9 +165,9 @@ impl<C: Adapter> Values<C> {
         let completed = self.begun[thread][1].fetch_add(1, Relaxed) + 1;
         let Some(capacity) = self.capacity else { return };
         let seen: u32 = self.receives.iter().map(Plain::get).sum();
-        assert!(
+        Check::Values.assert(
             seen as usize + usize::from(capacity) >= completed,
-            "values: {completed} sends have completed, and {seen} receives are seen"
+            format_args!("{completed} sends have completed, and {seen} receives are seen"),
         );
     }
 
@@ -176,7 +176,7 @@ impl<C: Adapter> Values<C> {
         let (sender, left) = (value / State::MOST_ROUNDS, value % State::MOST_ROUNDS);
         let turn = self.rounds - usize::from(left);
         let seen = self.sends[usize::from(sender)].get() as usize;
-        assert!(seen >= turn, "values: a value was received whose send is not seen");
+        Check::Values.assert(seen >= turn, "a value was received whose send is not seen");
     }
 }
 
@@ -222,7 +222,8 @@ impl<M: Buffered, C: Adapter> System<ChannelAlgorithm<M>> for Values<C> {
             .saturating_sub(count(|it| matches!(it, Outcome::Received(_))));
         let is_closed = count(|it| *it == Outcome::Closed) > 0;
         if !self.channel.shows(left, self.capacity.map(usize::from), is_closed) {
-            return Err(format!("values: {left} are left, and a handle shows another state"));
+            return Err(Check::Values
+                .fails(format_args!("{left} are left, and a handle shows another state")));
         }
         let calls = self.begun.iter().map(|[calls, _]| calls.load(Relaxed)).enumerate();
         let values = calls.flat_map(|(thread, calls)| (0..calls).map(move |round| (thread, round)));
@@ -232,7 +233,9 @@ impl<M: Buffered, C: Adapter> System<ChannelAlgorithm<M>> for Values<C> {
         for value in values {
             let drops = drops[value].load(Relaxed);
             if drops != 1 {
-                return Err(format!("values: value {value} was dropped {drops} times"));
+                return Err(
+                    Check::Values.fails(format_args!("value {value} was dropped {drops} times"))
+                );
             }
         }
         Ok(())

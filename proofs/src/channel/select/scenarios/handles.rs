@@ -6,7 +6,7 @@ use bisim_models::channel::select::{Case, Cases, Outcome, Patience, Side, State}
 
 use super::super::mapping::{CHANNELS, Call, Selecting};
 use super::{Capacities, Script};
-use crate::threads::{Loom, Runtime, Shuttle, Std, System, TIMEOUT, Tell};
+use crate::threads::{Check, Loom, Runtime, Shuttle, Std, System, TIMEOUT, Tell};
 
 use Patience::{Forever, Never, Timed};
 
@@ -68,7 +68,9 @@ macro_rules! shipped {
                     select = select.recv(receiver, move |result| received(channel, result));
                 }
                 if let Some(sender) = self.senders.iter().flatten().next().filter(|_| off) {
-                    let never = |_| -> Outcome { panic!("values: a case that is off was taken") };
+                    let never = |_| -> Outcome {
+                        panic!("{}", Check::Values.fails("a case that is off was taken"))
+                    };
                     select = select.send(sender, &mut empty, never);
                 }
                 for (channel, slot) in &mut slots {
@@ -82,7 +84,8 @@ macro_rules! shipped {
                 };
                 for (channel, slot) in slots {
                     let is_sent = taken == Some(Outcome::Sent { channel });
-                    assert!(slot.is_none() == is_sent, "values: a slot disagrees with {taken:?}");
+                    let why = format_args!("a slot disagrees with {taken:?}");
+                    Check::Values.assert(slot.is_none() == is_sent, why);
                 }
                 taken.unwrap_or(Outcome::Nothing)
             }
@@ -218,7 +221,7 @@ impl<H: Handles> System<Selecting> for Users<H> {
         drop(self.threads);
         match Arc::strong_count(&self.values) - 1 {
             0 => Ok(()),
-            left => Err(format!("values: {left} were not dropped")),
+            left => Err(Check::Values.fails(format_args!("{left} were not dropped"))),
         }
     }
 }

@@ -100,6 +100,15 @@ impl Sequential for Calls {
         &self.state
     }
 
+    fn sentence(&self, operation: &Operation) -> Option<String> {
+        let call = match self.call(*operation) {
+            Call::Add(amount) => format!("adds {amount} to"),
+            Call::Subtract(amount) => format!("subtracts {amount} from"),
+            _ => "reads".to_owned(),
+        };
+        Some(format!("the caller {call} a count of {}", self.state.value))
+    }
+
     fn take(&mut self, operation: &Operation) -> Result<Vec<usize>, Failed> {
         let call = self.call(*operation);
         let (reply, count) = (self.counter.call(call), self.state.value);

@@ -3,6 +3,7 @@
 use bisim_models::counter::shared::{Action, Call, Reply};
 
 use super::counters::{BOUND, Kind};
+use crate::report::Reason;
 use crate::threads::{At, Atomic, Mapping, Operation, same};
 
 /// The bits of the readers-writer lock's state that hold the writer flag and the reader count.
@@ -19,14 +20,14 @@ pub(in super::super) struct SharedMapping;
 type Place<'a> = At<'a, SharedAlgorithm>;
 
 /// Returns the count that `operation` read, and whether it is the call's linearization point.
-fn on_number(call: Call, operation: Operation) -> Result<(u32, bool), String> {
+fn on_number(call: Call, operation: Operation) -> Result<(u32, bool), Reason> {
     let seen = match operation {
         Operation::Swap { old, .. } => return Ok((old, true)),
         Operation::CompareExchange { old, expected, .. } if old == expected => {
             return Ok((old, true));
         }
         Operation::Load { value: seen } | Operation::CompareExchange { old: seen, .. } => seen,
-        _ => return Err("the model has no such step".to_owned()),
+        _ => return Err("the model has no such step".into()),
     };
     let decides = match call {
         Call::Add(amount) => u64::from(seen).saturating_add(amount) > BOUND,
@@ -52,7 +53,7 @@ fn is_locked(at: &Place<'_>) -> bool {
 }
 
 impl Mapping<SharedAlgorithm> for SharedMapping {
-    fn actions(&mut self, at: &Place<'_>, step: &Atomic) -> Result<Vec<Action>, String> {
+    fn actions(&mut self, at: &Place<'_>, step: &Atomic) -> Result<Vec<Action>, Reason> {
         let applies = if is_locked(at) {
             locks(at.scenario.setup, step)
         } else {
@@ -63,7 +64,7 @@ impl Mapping<SharedAlgorithm> for SharedMapping {
         Ok(if applies { vec![Action::Apply { thread: at.number() }] } else { Vec::new() })
     }
 
-    fn agrees(&mut self, at: &Place<'_>, step: &Atomic) -> Result<(), String> {
+    fn agrees(&mut self, at: &Place<'_>, step: &Atomic) -> Result<(), Reason> {
         if is_locked(at) { Ok(()) } else { same("the count is", step.word.into(), at.state.value) }
     }
 

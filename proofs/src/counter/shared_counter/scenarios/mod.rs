@@ -9,7 +9,9 @@ use proptest::sample::select;
 
 use super::mapping::counters::{self, BOUND, Counter, Kind, calls};
 use super::mapping::{SharedAlgorithm, SharedMapping};
-use crate::threads::{Absent, Algorithm, Atomic, Loom, Samples, Scenario, Shuttle, System, Tell};
+use crate::threads::{
+    Absent, Algorithm, Atomic, Check, Loom, Samples, Scenario, Shuttle, System, Tell,
+};
 
 /// The model's maximum count for the counters that have no bound. No scenario reaches it.
 const UNREACHED: usize = 100;
@@ -78,7 +80,8 @@ impl<M: Makes> System<SharedAlgorithm> for Explored<M> {
         });
         match self.0.stop() {
             count if count == sum => Ok(()),
-            count => Err(format!("count: {count} in the end, after calls that add up to {sum}")),
+            count => Err(Check::Count
+                .fails(format_args!("{count} in the end, after calls that add up to {sum}"))),
         }
     }
 }

@@ -8,6 +8,7 @@ mod sums;
 use bisim_models::counter::striped::{Action, Look, State};
 use serde::{Deserialize, Serialize};
 
+use crate::report::Reason;
 use crate::threads::{At, Atomic, Mapping, Operation};
 
 pub(super) use production::{Production, SUM, stripes};
@@ -34,7 +35,7 @@ pub struct StripedMapping;
 type Place<'a> = At<'a, StripedAlgorithm>;
 
 impl Mapping<StripedAlgorithm> for StripedMapping {
-    fn actions(&mut self, at: &Place<'_>, step: &Atomic) -> Result<Vec<Action>, String> {
+    fn actions(&mut self, at: &Place<'_>, step: &Atomic) -> Result<Vec<Action>, Reason> {
         let (action, seen, next) = match (step.operation, at.call()?, &at.state.look) {
             (Operation::Load { value }, Call::Get, Look::Reading { read, .. }) => {
                 (Action::Read, value, usize::from(*read))
@@ -44,21 +45,23 @@ impl Mapping<StripedAlgorithm> for StripedMapping {
                 let stripe = stripe.map_err(|_| format!("{} is no stripe", step.object))?;
                 (Action::Increment { thread: at.number(), stripe }, old, step.object)
             }
-            _ => return Err("the model has no such step".to_owned()),
+            _ => return Err("the model has no such step".into()),
         };
         if next != step.object {
-            return Err(format!("it reads stripe {}, in the model {next} is next", step.object));
+            return Err(
+                format!("it reads stripe {}, in the model {next} is next", step.object).into()
+            );
         }
         match at.state.stripes.get(step.object) {
             Some(&stripe) if stripe == seen => Ok(vec![action]),
-            stripe => Err(format!("it saw {seen}, in the model the stripe is {stripe:?}")),
+            stripe => Err(format!("it saw {seen}, in the model the stripe is {stripe:?}").into()),
         }
     }
 
-    fn agrees(&mut self, at: &Place<'_>, step: &Atomic) -> Result<(), String> {
+    fn agrees(&mut self, at: &Place<'_>, step: &Atomic) -> Result<(), Reason> {
         match at.state.stripes.get(step.object) {
             Some(&stripe) if step.word == stripe => Ok(()),
-            stripe => Err(format!("the stripe is {}, in the model {stripe:?}", step.word)),
+            stripe => Err(format!("the stripe is {}, in the model {stripe:?}", step.word).into()),
         }
     }
 
@@ -75,14 +78,14 @@ impl Mapping<StripedAlgorithm> for StripedMapping {
         at: &Place<'_>,
         last: Option<&(State, Action)>,
         result: u32,
-    ) -> Result<(), String> {
+    ) -> Result<(), Reason> {
         match (last.map(|(_, action)| action), &at.state.look) {
             (Some(Action::Return), &Look::Returned { sum }) if sum == result => Ok(()),
             (Some(Action::Return), look) => {
-                Err(format!("the sum is {result}, in the model {look:?}"))
+                Err(format!("the sum is {result}, in the model {look:?}").into())
             }
             (Some(Action::Increment { .. }), _) => Ok(()),
-            _ => Err("the call is over, in the model it has not begun".to_owned()),
+            _ => Err("the call is over, in the model it has not begun".into()),
         }
     }
 }

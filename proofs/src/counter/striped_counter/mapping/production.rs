@@ -172,6 +172,15 @@ impl Sequential for Production {
         &self.state
     }
 
+    fn sentence(&self, operation: &Operation) -> Option<String> {
+        Some(match *operation {
+            Operation::Add { stripe } => {
+                format!("the caller adds to stripe {}", usize::from(stripe) % ADDERS.len())
+            }
+            Operation::Sum => "the caller reads the sum".to_owned(),
+        })
+    }
+
     fn take(&mut self, operation: &Operation) -> Result<Vec<usize>, Failed> {
         let actions = match *operation {
             Operation::Add { stripe } => self.add(stripe),

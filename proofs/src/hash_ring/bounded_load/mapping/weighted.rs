@@ -10,7 +10,9 @@ use serde::{Deserialize, Serialize};
 
 use super::{BOUND, Bins, PLACED, System, number};
 use crate::hash_ring::bounded_load::scenarios::{self, BALLS, bin_name};
+use crate::report::Reason;
 use crate::sequences::{Bounds, Failed, Sequential};
+use crate::shared::sentences::weighs;
 use crate::threads::same;
 
 const HEAVIEST: u8 = 3;
@@ -81,7 +83,7 @@ impl WeightedBins {
     }
 
     /// Compares `moved()` and `keys()` with the model. An added or removed key is not a move.
-    fn moved(&self, before: &State) -> Result<(), String> {
+    fn moved(&self, before: &State) -> Result<(), Reason> {
         let Bins { system: System::Keys(keys), model, state, .. } = &self.bins else {
             return Ok(());
         };
@@ -133,6 +135,16 @@ impl Sequential for WeightedBins {
         &self.bins.state
     }
 
+    fn sentence(&self, operation: &Operation) -> Option<String> {
+        Some(match *operation {
+            Operation::Set { bin, weight } => {
+                weighs("bin", bin % self.bins.bins, weight.map(|it| it.min(HEAVIEST)))
+            }
+            Operation::Place(ball) => format!("the caller places ball {}", ball % BALLS),
+            Operation::Remove(ball) => format!("the caller removes ball {}", ball % BALLS),
+        })
+    }
+
     fn take(&mut self, operation: &Operation) -> Result<Vec<usize>, Failed> {
         let before = self.bins.state.clone();
         let classes = match *operation {
@@ -141,7 +153,7 @@ impl Sequential for WeightedBins {
             Operation::Remove(ball) => self.bins.take(&Action::Remove(ball % BALLS)),
         }?;
         if self.bins.checks(MOVED) {
-            self.moved(&before).map_err(|why| Failed { check: MOVED, why })?;
+            self.moved(&before).map_err(|why| Failed { check: MOVED, why: why.to_string() })?;
         }
         Ok(classes)
     }

@@ -43,7 +43,7 @@ fn same<T: PartialEq + std::fmt::Debug>(
     code: T,
     model: T,
 ) -> Result<(), Failed> {
-    crate::threads::same(what, code, model).map_err(|why| Failed { check, why })
+    crate::threads::same(what, code, model).map_err(|why| Failed { check, why: why.to_string() })
 }
 
 fn member(node: u8, weight: u8) -> Member<String> {

@@ -14,6 +14,7 @@ use serde::{Deserialize, Serialize};
 use super::ALLOWED;
 use super::one_key::{KEY, OneKey};
 use crate::sequences::{Bounds, Failed, Sequential, bounds, values};
+use crate::shared::sentences::weighs;
 
 /// The name of each server, and the host and port that nginx hashes.
 const SERVERS: [(&str, &str); 4] = [
@@ -125,6 +126,16 @@ pub(in super::super) struct Compatible {
 }
 
 impl Compatible {
+    /// Returns the node of `configure`, and the weight that the program gives it.
+    fn resolved(&self, configure: &Configure) -> (u8, Option<u8>) {
+        let node = configure.node % SERVERS.len() as u8;
+        let weight = match self.program {
+            Program::Ketama => configure.weight.map(|_| 1),
+            Program::Nginx => configure.weight.map(|weight| weight.min(self.program.heaviest())),
+        };
+        (node, weight)
+    }
+
     /// Returns the key's owner and replicas in the library's ring, as actions for the model.
     fn look_ups(&self) -> [Action; 2] {
         let weights = &self.ring.state.weights;
@@ -188,12 +199,13 @@ impl Sequential for Compatible {
         &self.ring.state
     }
 
+    fn sentence(&self, configure: &Configure) -> Option<String> {
+        let (node, weight) = self.resolved(configure);
+        Some(format!("{}, and the caller looks up its key", weighs("node", node, weight)))
+    }
+
     fn take(&mut self, configure: &Configure) -> Result<Vec<usize>, Failed> {
-        let node = configure.node % SERVERS.len() as u8;
-        let weight = match self.program {
-            Program::Ketama => configure.weight.map(|_| 1),
-            Program::Nginx => configure.weight.map(|weight| weight.min(self.program.heaviest())),
-        };
+        let (node, weight) = self.resolved(configure);
         let mut classes = self.ring.take(self.ring.change(node, weight))?;
         classes.extend(self.ring.take(self.look_ups())?);
         Ok(classes)

@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use super::ALLOWED;
 use super::one_key::{KEY, OneKey};
+use crate::report::counted;
 use crate::sequences::{Bounds, Failed, Sequential, bounds, values};
 
 const BLOCKS: u8 = 15;
@@ -87,6 +88,15 @@ impl Sequential for Jump {
 
     fn state(&self) -> &State {
         &self.ring.state
+    }
+
+    fn sentence(&self, resize: &Resize) -> Option<String> {
+        let (blocks, block) = (resize.blocks.min(BLOCKS), self.block);
+        Some(format!(
+            "the caller looks up its key among {} of {} each",
+            counted(blocks.into(), "node"),
+            counted(block as usize, "bucket")
+        ))
     }
 
     fn take(&mut self, resize: &Resize) -> Result<Vec<usize>, Failed> {

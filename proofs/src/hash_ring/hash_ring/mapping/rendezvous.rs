@@ -14,6 +14,7 @@ use super::{ALLOWED, name, number};
 use crate::hash_ring::Truncated;
 use crate::hash_ring::hash_ring::scenarios::HEAVIEST;
 use crate::sequences::{Bounds, Failed, Sequential, bounds, values};
+use crate::shared::sentences::weighs;
 use crate::threads::same;
 
 const NODES: u8 = 5;
@@ -114,6 +115,11 @@ impl Sequential for Scores {
         &self.ring.state
     }
 
+    fn sentence(&self, set: &Set) -> Option<String> {
+        let change = weighs("node", set.node % NODES, set.weight.map(|it| it.min(HEAVIEST)));
+        Some(format!("{change}, and the caller looks up its key"))
+    }
+
     /// Applies `set`, and compares the old weight, the key's owner and its replicas with the model.
     fn take(&mut self, set: &Set) -> Result<Vec<usize>, Failed> {
         if let Some(at) = self.skipped {
@@ -127,7 +133,7 @@ impl Sequential for Scores {
             None => self.nodes.remove(name(node)),
         };
         same("the weight was", before, self.ring.state.weights[usize::from(node)].map(scaled))
-            .map_err(|why| Failed { check: ALLOWED, why })?;
+            .map_err(|why| Failed { check: ALLOWED, why: why.to_string() })?;
         let change = self.ring.change(node, weight);
         let owner = (self.owner)(&self.nodes, &self.key).as_deref().and_then(number);
         let replicas = self.nodes.replicas(&self.key);

@@ -8,7 +8,7 @@ use bisim_models::lock::actor_lock::{Action, ActorLock, Request, State};
 use super::{ActorLockAlgorithm, Call, clients};
 use crate::checker::Mutation;
 use crate::evidence::{Bug, Mutant, explored, known};
-use crate::threads::{SampledMutant, Scenario, interleaved};
+use crate::threads::{Check, SampledMutant, Scenario, interleaved};
 
 use Request::{Acquire, Release};
 use variant::{OnLoom, OnShuttle, Owner};
@@ -19,11 +19,11 @@ pub(super) fn bugs() -> Vec<Bug> {
 
 fn interleaved_with<O: Owner, const ONE_CHANNEL: bool>(scenario: fn() -> Scenario<Call>) -> Mutant {
     let code = interleaved::<ActorLockAlgorithm, OnLoom<O, ONE_CHANNEL>>(scenario);
-    code.compared().within(1).failing("divergence")
+    code.compared().within(1).failing(Check::Divergence)
 }
 
 fn sampled_with<O: Owner>() -> Mutant {
-    SampledMutant::<ActorLockAlgorithm, OnShuttle<O, false>>::failing("divergence")
+    SampledMutant::<ActorLockAlgorithm, OnShuttle<O, false>>::failing(Check::Divergence)
 }
 
 /// A mutant actor that accepts a release from any client, not only from the holder.

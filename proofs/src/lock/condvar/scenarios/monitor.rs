@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 
 use super::super::mapping::{Call, CondvarAlgorithm, Outcome};
 use super::Conditions;
-use crate::threads::{Loom, Plain, Runtime, Scenario, Shuttle, System, TIMEOUT, Tell, Word};
+use crate::threads::{Check, Loom, Plain, Runtime, Scenario, Shuttle, System, TIMEOUT, Tell, Word};
 
 type WordOf<M> = <<M as Monitor>::Runtime as Runtime>::Word;
 
@@ -92,9 +92,9 @@ impl<M: Monitor> Tokens<M> {
             tokens.load(Relaxed) == 0
         });
         let (found, ends) = (tokens.load(Relaxed), if in_time { "succeeds" } else { "times out" });
-        assert!(
+        Check::Divergence.assert(
             in_time == (found > 0),
-            "divergence: a wait for a token {ends} with {found} tokens"
+            format_args!("a wait for a token {ends} with {found} tokens"),
         );
         if !timed {
             // Without a deadline, every test of the condition but the first follows a notification.
@@ -109,8 +109,9 @@ impl<M: Monitor> Tokens<M> {
         let (tokens, is_notified) = self.monitor.wait(tokens, timed);
         if is_notified {
             let is_new = self.begun.load(Relaxed) > earlier;
-            assert!(is_new, "false notification: none has come since the wait began");
-            assert!(self.published.get() == 1, "work unseen: the waiter misses an earlier write");
+            Check::FalseNotification.assert(is_new, "none has come since the wait began");
+            Check::WorkUnseen
+                .assert(self.published.get() == 1, "the waiter misses an earlier write");
             self.received.fetch_add(1, Relaxed);
         }
         (tokens, is_notified)
@@ -140,7 +141,7 @@ impl<M: Monitor> System<CondvarAlgorithm> for Tokens<M> {
         if sent == received || results.iter().any(|(call, _)| *call == Call::TimedTakeWhile) {
             return Ok(());
         }
-        Err(format!("lost notification: {sent} sent, {received} received"))
+        Err(Check::LostNotification.fails(format_args!("{sent} sent, {received} received")))
     }
 }
 

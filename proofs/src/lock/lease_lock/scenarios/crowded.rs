@@ -68,7 +68,8 @@ pub(in super::super) struct Crowded {
 }
 
 fn same<T: PartialEq + std::fmt::Debug>(what: &str, code: T, model: T) -> Result<(), Failed> {
-    crate::threads::same(what, code, model).map_err(|why| Failed { check: SAME, why })
+    crate::threads::same(what, code, model)
+        .map_err(|why| Failed { check: SAME, why: why.to_string() })
 }
 
 impl Crowded {

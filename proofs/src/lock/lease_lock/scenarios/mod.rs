@@ -61,11 +61,14 @@ impl SimulatedLock {
     }
 }
 
+pub(super) const STALE_TOKEN: &str = "a stale token was accepted";
+pub(super) const WRONGLY_REFUSED: &str = "a valid write was reported as refused";
+
 impl Local for SimulatedLock {
     type Node = Role<Client, Server>;
 
     const FOLLOWS: Option<Follows<Self::Node>> =
-        Some(("a stale token was accepted", |disk, next| fence_of(&disk.1) <= fence_of(&next.1)));
+        Some((STALE_TOKEN, |disk, next| fence_of(&disk.1) <= fence_of(&next.1)));
 
     fn draw(rng: &mut Rng, clients: u32) -> Self {
         // Use a copy of the generator, so that these draws do not change the faults of a seed.
@@ -115,7 +118,7 @@ impl Local for SimulatedLock {
         for (request, reply) in answers {
             match reply {
                 Role::Client(Reply::Refused(_)) if *request != invalid => {
-                    return Err("a valid write was reported as refused".to_owned());
+                    return Err(WRONGLY_REFUSED.to_owned());
                 }
                 Role::Client(Reply::Written(_)) if *request == invalid => {
                     return Err("a refused write was reported as written".to_owned());

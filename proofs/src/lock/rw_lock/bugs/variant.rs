@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering::{Acquire, Relaxed, Release};
 
 use super::super::mapping::{Call, RwLockAlgorithm};
 use super::super::scenarios::written;
-use crate::threads::{Plain, Runtime, Scenario, System, Tell, Word};
+use crate::threads::{Check, Plain, Runtime, Scenario, System, Tell, Word};
 
 pub(super) const READER: u32 = 1;
 pub(super) const READERS: u32 = (1 << 17) - 1;
@@ -184,7 +184,8 @@ impl<R: Runtime, V: Variant> Varied<R, V> {
     fn look_under_the_lock(&self) -> bool {
         let (one, other) = (self.count.get(), self.count.get());
         self.unlock_read();
-        assert!(one == other, "mutual exclusion: {one} became {other} under a reader");
+        Check::MutualExclusion
+            .assert(one == other, format_args!("{one} became {other} under a reader"));
         true
     }
 }
@@ -210,7 +211,8 @@ impl<R: Runtime, V: Variant> System<RwLockAlgorithm> for Varied<R, V> {
         if call == Call::Downgrade {
             V::downgrade(self);
             let read = self.count.get();
-            assert!(read == count, "mutual exclusion: {count} became {read} in a downgrade");
+            Check::MutualExclusion
+                .assert(read == count, format_args!("{count} became {read} in a downgrade"));
             return self.look_under_the_lock();
         }
         self.unlock_write();

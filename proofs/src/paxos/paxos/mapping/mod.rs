@@ -21,7 +21,8 @@ use crate::cluster::{
     ClusterAction, Envelope, NodeMutation, NodeRefinement, Remembers, Transition,
 };
 use crate::evidence::ConformOptions;
-use crate::refinement::{Exception, LabelledEnd, Mismatch, Refinement};
+use crate::refinement::{ConcreteState, Exception, LabelledEnd, Mismatch, Refinement};
+use crate::report::NodeEvent;
 
 pub use voting::PaxosRefinesVoting;
 
@@ -196,6 +197,14 @@ impl<N: Remembers<Message<Proposal>>> Refinement for Implementation<N> {
 
     fn exceptions(&self) -> Vec<Exception<Self>> {
         self.classes()
+    }
+
+    fn node_event(
+        &self,
+        before: &ConcreteState<Self>,
+        action: &ClusterAction<Node<Proposal>>,
+    ) -> Option<NodeEvent> {
+        self.cluster.node_event(before, action)
     }
 
     fn lanes(&self) -> Vec<String> {

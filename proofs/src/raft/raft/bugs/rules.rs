@@ -114,9 +114,10 @@ pub(super) fn ignores_the_gap() -> Bug {
 }
 
 pub(super) fn never_goes_back() -> Bug {
-    let code = Code::on_event(|_, event| match &event {
+    let code = Code::on_event(|node, event| match &event {
         Event::Message { message: Message::AppendEntriesResponse(response), .. }
-            if matches!(response.result, AppendResult::Failure { .. }) =>
+            if matches!(response.result, AppendResult::Failure { .. })
+                && node.core().server().is_some_and(|it| it.current_term() == response.term) =>
         {
             Vec::new()
         }

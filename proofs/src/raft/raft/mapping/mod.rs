@@ -37,7 +37,8 @@ use crate::cluster::{
     ClusterAction, Envelope, Move, NodeMutation, NodeRefinement, Site, Transition,
 };
 use crate::evidence::ConformOptions;
-use crate::refinement::{Exception, LabelledEnd, Mismatch, Refinement};
+use crate::refinement::{ConcreteState, Exception, LabelledEnd, Mismatch, Refinement};
+use crate::report::NodeEvent;
 pub use archive::SentEntry;
 use archive::entries_up_to;
 use memory::{index, number, server, term, volatile};
@@ -269,6 +270,14 @@ impl Refinement for Implementation {
 
     fn exceptions(&self) -> Vec<Exception<Self>> {
         self.classes()
+    }
+
+    fn node_event(
+        &self,
+        before: &ConcreteState<Self>,
+        action: &ClusterAction<RaftNode>,
+    ) -> Option<NodeEvent> {
+        self.cluster.node_event(before, action)
     }
 
     fn lanes(&self) -> Vec<String> {

@@ -15,6 +15,8 @@ const PATIENCE: u64 = 4;
 /// The most replies that the server may keep per client. One request can add two pending calls.
 const MOST_ANSWERS: usize = PATIENCE as usize + 2;
 
+pub(in super::super) const TOO_MANY_ANSWERS: &str = "the server keeps too many answers";
+
 /// A request of a caller.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub(in super::super) enum Request {
@@ -151,7 +153,7 @@ impl Local for SimulatedCallers {
         for (client, _) in table.clients() {
             let kept = table.calls().filter(|(of, _)| *of == client).count();
             if kept > MOST_ANSWERS {
-                return Err(format!("the server keeps too many answers: {kept} for {client}"));
+                return Err(format!("{TOO_MANY_ANSWERS}: {kept} for {client}"));
             }
         }
         Ok(())

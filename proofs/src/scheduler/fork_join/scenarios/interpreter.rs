@@ -9,7 +9,7 @@ use bisim_models::scheduler::fork_join::Kind;
 use super::executors::{Forks, InScope};
 use super::program::{Call, Case, FLAGS, Op, Program, Script};
 use crate::scheduler::fork_join::mapping::{ForkJoinAlgorithm, ForkStep};
-use crate::threads::{Plain as _, Runtime, System, Tell, Word as _};
+use crate::threads::{Check, Plain as _, Runtime, System, Tell, Word as _};
 
 /// The payload of a panic that a script asks for: the number of its task.
 struct Panicked(u8);
@@ -70,7 +70,10 @@ impl<E: Forks> Job<E> {
         let script = self.script.take().expect("a job runs once");
         self.shared.report(ForkStep::Begins { task: self.task });
         let body = || {
-            assert!(!self.is_cancelled(), "tasks: task {} runs after its cancellation", self.task);
+            Check::Tasks.assert(
+                !self.is_cancelled(),
+                format_args!("task {} runs after its cancellation", self.task),
+            );
             self.shared.interpret(script, scope)
         };
         let panics = catch_unwind(AssertUnwindSafe(body)).unwrap_or_else(|it| E::fail(it));
@@ -149,14 +152,15 @@ impl<E: Forks> Shared<E> {
             Ok(panicked) => panicked.0,
             Err(failure) if failure.is::<Unwanted>() => {
                 std::mem::forget(failure);
-                panic!("tasks: the caller hears of a panic in a drop")
+                panic!("{}", Check::Tasks.fails("the caller hears of a panic in a drop"))
             }
             Err(failure) => resume_unwind(failure),
         });
         self.report(ForkStep::Returns { panic });
         let tasks = self.ledger().tasks.clone();
         for (task, _) in tasks.iter().enumerate().filter(|(_, of)| **of == call) {
-            assert!(self.over[task].get() == 1, "work unseen: the caller misses task {task}");
+            Check::WorkUnseen
+                .assert(self.over[task].get() == 1, format_args!("the caller misses task {task}"));
         }
     }
 
@@ -258,7 +262,7 @@ impl<E: Forks> System<ForkJoinAlgorithm> for Interpreter<E> {
     fn end(self, _results: &[(Call, ())]) -> Result<(), String> {
         match Arc::strong_count(&self.shared) - 1 {
             0 => Ok(()),
-            leaked => Err(format!("tasks: {leaked} were never dropped")),
+            leaked => Err(Check::Tasks.fails(format_args!("{leaked} were never dropped"))),
         }
     }
 }

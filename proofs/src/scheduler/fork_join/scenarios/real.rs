@@ -35,7 +35,7 @@ fn compare(case: &Case) -> Result<(), String> {
     let model = Arc::new(model.map_err(|why| why.to_string())?);
     let mut lockstep = Lockstep::<ForkJoinAlgorithm>::new(case, model);
     lockstep.begin();
-    record(case)?.iter().try_for_each(|event| lockstep.event(event))
+    record(case)?.iter().try_for_each(|event| lockstep.event(event).map_err(|why| why.to_string()))
 }
 
 /// Runs a program, and returns its steps in an order that agrees with happens-before.

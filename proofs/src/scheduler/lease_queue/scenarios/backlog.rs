@@ -72,7 +72,7 @@ impl Conformance for Backlogs {
             checked += 1;
             if let Err(why) = case.check() {
                 report.verdict = Verdict::Violated;
-                report.divergence = Some(format!("{why}, in {case:?}"));
+                report.divergence = Some(format!("{why}, in {case:?}").into());
                 break;
             }
         }

@@ -33,6 +33,7 @@ pub(super) const SMALL: Bounds = Bounds { calls: 5, ..Bounds::SMALL };
 
 /// The error message for two different claims of a task that have the same attempt number.
 pub(super) const SAME_ATTEMPT: &str = "two attempts have one number";
+pub(super) const WRONGLY_REFUSED: &str = "a valid request was reported as refused";
 
 impl Leaseholder for Client {
     fn calls(&self) -> &Calls {
@@ -214,7 +215,7 @@ impl Local for SimulatedQueue {
     fn judge(&self, answers: &Answers<Self>, nodes: &[&QueueNode]) -> Result<(), String> {
         let is_wrong = |reply: &_| matches!(reply, Reply::Refused(why) if *why != Error::EmptyKey);
         if answers.iter().any(|(_, reply)| matches!(reply, Role::Client(it) if is_wrong(it))) {
-            return Err("a valid request was reported as refused".to_owned());
+            return Err(WRONGLY_REFUSED.to_owned());
         }
         attempts_count(answers, self.max_attempts)?;
         let store = store_of(nodes)?;

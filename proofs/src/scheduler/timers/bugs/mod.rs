@@ -7,9 +7,9 @@ use bisim_models::scheduler::timers::{Action, NEVER, Phase, State, TICK, Thread,
 
 use super::mapping::Call::{Cancel, Elapse, Join, ShutDown};
 use super::mapping::TimersAlgorithm;
-use super::scenarios::{Client, FAR, Script, after, every};
+use super::scenarios::{CANCELLED, Client, FAR, ON_TIME, ONCE_A_TICK, Script, after, every};
 use crate::evidence::{Bug, Mutant, explored, known};
-use crate::threads::{Scenario, interleaved};
+use crate::threads::{Check, Scenario, interleaved};
 use variant::{
     BURSTS, CLEARS_LATE, IGNORES_LATE_CANCEL, REARMS_CANCELLED, RINGS_ONLY_IF_EMPTY, ROUNDS_DOWN,
     SILENT_SHUTDOWN, Varied,
@@ -32,7 +32,7 @@ pub(super) fn bugs() -> Vec<Bug> {
 const OVERSLEEPS: &str = "the timer thread never oversleeps";
 const AFTER_CANCEL: &str = "no run begins after a cancel";
 
-fn code<const FAULT: u8>(scenario: fn() -> Script, check: &'static str) -> Mutant {
+fn code<const FAULT: u8>(scenario: fn() -> Script, check: Check) -> Mutant {
     interleaved::<TimersAlgorithm, Client<Varied<FAULT>>>(scenario).within(3).failing(check)
 }
 
@@ -59,10 +59,7 @@ fn rounded_down() -> Bug {
     known("scheduler/rounded-down", "own")
         .title("the timer rounds a deadline down to a tick, so the task runs early")
         .source("textbook: integer division")
-        .killed_by([
-            explored(model, "no task runs early"),
-            code::<ROUNDS_DOWN>(scenario, "runs early"),
-        ])
+        .killed_by([explored(model, "no task runs early"), code::<ROUNDS_DOWN>(scenario, ON_TIME)])
 }
 
 /// In the mutant, a delayed task wakes the timer thread only if that sleeps without a time-out.
@@ -84,7 +81,7 @@ fn earlier_timer_unseen() -> Bug {
         .killed_by([
             explored(model(), OVERSLEEPS),
             explored(model(), "a due task runs or is cancelled"),
-            code::<RINGS_ONLY_IF_EMPTY>(scenario, "lost wake-up"),
+            code::<RINGS_ONLY_IF_EMPTY>(scenario, Check::LostWakeUp),
         ])
 }
 
@@ -102,7 +99,7 @@ fn ring_cleared() -> Bug {
              timer",
         )
         .source("textbook: the lost wake-up")
-        .killed_by([explored(model, OVERSLEEPS), code::<CLEARS_LATE>(scenario, "lost wake-up")])
+        .killed_by([explored(model, OVERSLEEPS), code::<CLEARS_LATE>(scenario, Check::LostWakeUp)])
         .harming("a due task runs or is cancelled", &[])
 }
 
@@ -127,7 +124,7 @@ fn cancelled_timer_runs() -> Bug {
         .source("textbook: check, then act")
         .killed_by([
             explored(ineffective_cancel(Phase::Queued), AFTER_CANCEL),
-            code::<IGNORES_LATE_CANCEL>(scenario, "after a successful cancel"),
+            code::<IGNORES_LATE_CANCEL>(scenario, CANCELLED),
         ])
 }
 
@@ -138,7 +135,7 @@ fn cancelled_timer_rearmed() -> Bug {
         .source("textbook: a timer that re-arms itself")
         .killed_by([
             explored(ineffective_cancel(Phase::Running), AFTER_CANCEL),
-            code::<REARMS_CANCELLED>(scenario, "after a successful cancel"),
+            code::<REARMS_CANCELLED>(scenario, CANCELLED),
         ])
 }
 
@@ -154,7 +151,7 @@ fn shutdown_waits_for_timer() -> Bug {
         .source("textbook: a flag without a notification")
         .killed_by([
             explored(model, "the shutdown ends"),
-            code::<SILENT_SHUTDOWN>(scenario, "lost wake-up"),
+            code::<SILENT_SHUTDOWN>(scenario, Check::LostWakeUp),
         ])
 }
 
@@ -173,6 +170,6 @@ fn burst_of_periods() -> Bug {
         .source("textbook: a fixed rate without a rule for missed periods")
         .killed_by([
             explored(model, "missed periods are skipped"),
-            code::<BURSTS>(scenario, "twice in one tick"),
+            code::<BURSTS>(scenario, ONCE_A_TICK),
         ])
 }

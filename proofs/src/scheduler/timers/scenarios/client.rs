@@ -12,7 +12,7 @@ use bisim_models::scheduler::timers::TICK;
 
 use super::super::mapping::{Call, Ended, HORIZON, Outcome, Task, TimerStep, TimersAlgorithm};
 use super::{Script, UNIT};
-use crate::threads::{Runtime, System, Tell, Word};
+use crate::threads::{Check, Runtime, System, Tell, Word};
 
 /// The closure of a task. It is given the time of its run.
 pub(in super::super) type Body = Box<dyn FnMut(Duration) + Send>;
@@ -58,27 +58,32 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
+pub(in super::super) const ON_TIME: Check = Check::Own("no task runs early");
+pub(in super::super) const CANCELLED: Check = Check::Own("no task runs after a successful cancel");
+pub(in super::super) const ONCE_A_TICK: Check = Check::Own("no task runs twice in one tick");
+
 impl Record {
     fn judge(&self) -> Result<(), String> {
         let (runs, Task { time, is_periodic, .. }) = (lock(&self.runs), self.task);
         // A periodic task may run once more, if a thread claimed that run before the cancel.
         let allowed = self.cancelled.map(|before| if is_periodic { before + 1 } else { 0 });
-        let wrong = if (1..).zip(&*runs).any(|(n, at)| *at < self.since + UNIT * time.into() * n) {
-            "runs early"
-        } else if allowed.is_some_and(|allowed| runs.len() > allowed) {
-            "runs after a successful cancel"
-        } else if !is_periodic && runs.len() > 1 {
-            "runs twice"
-        } else if !runs.is_sorted_by(|one, next| one.as_millis() < next.as_millis()) {
-            "runs twice in one tick"
-        } else if self.blocks_destructor {
-            "blocks the destructor that cancels and joins it"
-        } else if Arc::strong_count(&self.runs) > 1 {
-            "keeps its closure after the shutdown"
-        } else {
-            return Ok(());
-        };
-        Err(format!("task {} {wrong}", self.task.number))
+        let (check, wrong) =
+            if (1..).zip(&*runs).any(|(n, at)| *at < self.since + UNIT * time.into() * n) {
+                (ON_TIME, "runs early")
+            } else if allowed.is_some_and(|allowed| runs.len() > allowed) {
+                (CANCELLED, "runs after a successful cancel")
+            } else if !is_periodic && runs.len() > 1 {
+                (Check::Panic, "runs twice")
+            } else if !runs.is_sorted_by(|one, next| one.as_millis() < next.as_millis()) {
+                (ONCE_A_TICK, "runs twice in one tick")
+            } else if self.blocks_destructor {
+                (Check::Panic, "blocks the destructor that cancels and joins it")
+            } else if Arc::strong_count(&self.runs) > 1 {
+                (Check::Panic, "keeps its closure after the shutdown")
+            } else {
+                return Ok(());
+            };
+        Err(check.fails(format_args!("task {} {wrong}", self.task.number)))
     }
 }
 

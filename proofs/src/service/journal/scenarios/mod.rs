@@ -123,6 +123,32 @@ impl Sequential for Scenario {
         &self.lockstep.state
     }
 
+    fn sentence(&self, input: &Input) -> Option<String> {
+        Some(match *input {
+            Input::Append { entries } => {
+                format!("a leader sends decided entries, {entries} in all")
+            }
+            Input::Entries { known, new } => {
+                format!(
+                    "a donor sends entries: {known} that the member has applied, and {new} more"
+                )
+            }
+            Input::Chunks { donor, .. } => format!("donor {donor} sends chunks of a snapshot"),
+            Input::Work { entries, .. } => {
+                format!("the member may apply entries, {entries} at most")
+            }
+            Input::Sync { records } => format!("written records become durable, {records} at most"),
+            Input::CatchUp { .. } => "the member fetches a snapshot that is ahead of it".to_owned(),
+            Input::Conflict { .. } => "a leader sends entries that are never decided".to_owned(),
+            Input::Vote => "a candidate asks for a vote".to_owned(),
+            Input::Prefix { .. } => "a leader tells the member to install a prefix".to_owned(),
+            Input::TakeSnapshot => "the member takes a snapshot".to_owned(),
+            Input::Tick => "the member's periodic timer fires".to_owned(),
+            Input::Crash { .. } => "the member crashes, and restarts".to_owned(),
+            Input::Serve { .. } => "a peer that is behind asks for state".to_owned(),
+        })
+    }
+
     fn take(&mut self, input: &Input) -> Result<Vec<usize>, Failed> {
         if self.applied() == 0 {
             self.play(Input::Crash { kept: 0 })?;

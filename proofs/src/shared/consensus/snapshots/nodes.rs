@@ -15,6 +15,7 @@ use crate::cluster::{
 };
 use crate::evidence::ConformOptions;
 use crate::refinement::{AbstractAction, LabelledEnd, Mismatch, Refinement};
+use crate::report::NodeEvent;
 use crate::sampling::Scheduled;
 use crate::shared::consensus::Core;
 
@@ -182,6 +183,10 @@ impl<M: SnapshotMapping> Refinement for Compacting<M> {
             })?;
         }
         self.nodes.observe(before, action, after)
+    }
+
+    fn node_event(&self, before: &StateOf<M>, action: &Action<M::Node>) -> Option<NodeEvent> {
+        self.nodes.node_event(before, Self::cluster_action(action)?)
     }
 
     fn lanes(&self) -> Vec<String> {

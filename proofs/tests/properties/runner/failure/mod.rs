@@ -5,7 +5,7 @@ mod text;
 
 use bisim_proofs::checker::walk::WalkReport;
 use bisim_proofs::evidence::{CheckReport, ConformReport};
-use bisim_proofs::report::{Trace, brief, counted, fold, render};
+use bisim_proofs::report::{Reason, Trace, brief, counted, fold, render};
 use bisim_proofs::simulation::{Cause, Failed};
 use bisim_proofs::targets::Explanation;
 use bisim_proofs::theorems::TieReport;
@@ -22,8 +22,9 @@ pub(crate) struct Failure {
     what: String,
     /// The lines that explain it, and then those that say what was checked.
     details: Vec<String>,
-    /// The check's own text, which names the model's actions.
-    reported: String,
+    /// The parts of the check's reason that may name the model's actions: the step at fault, the
+    /// values that differ, and its further lines.
+    reported: [String; 3],
     /// The file and the function of each line that the failure points to.
     suspects: Vec<(String, String)>,
     /// The name of the property or the check that failed, if it has one.
@@ -51,20 +52,32 @@ struct Step {
 /// The first line of the text says what differed, and the others explain it.
 impl From<String> for Failure {
     fn from(text: String) -> Self {
-        Self::new(&text, Explanation::of_text(&text))
+        let why = Reason::Text(text);
+        Self::new(&why, Explanation::of(&why))
     }
 }
 
 impl Failure {
-    fn new(reported: &str, Explanation { headline, details, suspects, .. }: Explanation) -> Self {
+    fn new(why: &Reason, Explanation { headline, details, suspects, .. }: Explanation) -> Self {
         let suspects = suspects.iter().filter_map(|it| Some((it.file.clone(), it.function()?)));
-        let (suspects, reported) = (suspects.collect(), reported.to_owned());
+        let text = format!("{why:#}\n");
+        let (first, rest) = text.split_once('\n').unwrap_or_default();
+        let reported = match (why, why.cause()) {
+            (_, Reason::Refused { actions, .. } | Reason::Differs { actions, .. }) => {
+                [&actions.join(" "), first, rest]
+            }
+            (Reason::InScenario { action: Some(action), .. }, _) => {
+                [first, "", &format!("{rest}{action}")]
+            }
+            _ => [first, "", rest],
+        };
+        let (suspects, reported) = (suspects.collect(), reported.map(str::to_owned));
         Self { what: headline, details, reported, suspects, ..Self::default() }
     }
 
     /// Describes the failure `why` of the named target, with the trace that leads to it.
-    pub(crate) fn of_run(target: &str, why: &str, trace: Option<&Trace>) -> Self {
-        let Some(trace) = trace else { return why.to_owned().into() };
+    pub(crate) fn of_run(target: &str, why: &Reason, trace: Option<&Trace>) -> Self {
+        let Some(trace) = trace else { return Self::new(why, Explanation::of(why)) };
         let mut explanation = Explanation::new(target, why, trace, "✗");
         let run = explanation.run.take();
         let mut failure = Self::new(why, explanation).with_trace(trace);
@@ -76,7 +89,7 @@ impl Failure {
             let step = |whole: String| Step { short: without_changes(&whole), whole };
             failure.steps = steps.into_iter().map(step).collect();
         }
-        if let Some(first) = why.lines().next().filter(|first| *first != failure.what) {
+        if let Some(first) = why.to_string().lines().next().filter(|first| *first != failure.what) {
             failure.states += &format!("\n{}\n", fold(&format!("  raw reason: {first}"), 4));
         }
         failure
@@ -85,7 +98,7 @@ impl Failure {
     /// Describes the report on an implementation that does not hold.
     pub(super) fn of_code(report: &ConformReport) -> Self {
         let ConformReport { evidence, scope, verdict, notes, .. } = report;
-        let undecided = format!("the check is {verdict}: {}", notes.join("; "));
+        let undecided = format!("the check is {verdict}: {}", notes.join("; ")).into();
         let why = report.divergence.as_ref().unwrap_or(&undecided);
         // A model that refines another is reported under the other's name, but its file is not.
         let target = report.file.as_ref().map_or(report.target, |file| &file.target);
@@ -93,11 +106,6 @@ impl Failure {
         failure.details.splice(..0, Explanation::hint(report).map(str::to_owned));
         failure.details.push(format!("{evidence}: {scope}"));
         failure.property = report.file.iter().map(|file| file.property.as_str()).collect();
-        // A check's name says what must hold, so it would read as the opposite of the failure.
-        let check = failure.property.trim_start_matches("output: ");
-        if let Some(why) = failure.what.strip_prefix(&format!("{check}: ")) {
-            failure.what = format!("the check \"{check}\" fails: {why}");
-        }
         failure
     }
 
@@ -116,7 +124,7 @@ impl Failure {
             }
         };
         let bounds = report.params.iter().map(|(name, value)| format!(" {name}={value}"));
-        let mut failure = Self::of_run(report.target, &text, trace.as_ref());
+        let mut failure = Self::of_run(report.target, &text.into(), trace.as_ref());
         failure.details.push(format!("explored:{}", bounds.collect::<String>()));
         Some(Self { property: property.to_owned(), ..failure })
     }
@@ -131,7 +139,7 @@ impl Failure {
             ),
             None => (report.conclusion(), "", &report.fault_trace),
         };
-        let mut failure = Self::of_run(report.target, &text, trace.as_ref());
+        let mut failure = Self::of_run(report.target, &text.into(), trace.as_ref());
         failure.details.push(format!("walked: scope {scope}, seed {}", report.seed));
         Self { property: property.to_owned(), ..failure }
     }
@@ -155,7 +163,7 @@ impl Failure {
             return format!("the check is {}: {report}", report.verdict).into();
         };
         if let Some(trace) = &divergence.trace {
-            return Self::of_run(target, &divergence.reason, Some(trace));
+            return Self::of_run(target, &divergence.reason.clone().into(), Some(trace));
         }
         let mut failure = Self::from(divergence.reason.clone());
         failure

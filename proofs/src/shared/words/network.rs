@@ -1,4 +1,4 @@
-//! The messages in flight, in the JSON of a cluster or a model.
+//! The messages in flight, in the JSON of a model.
 
 use serde_json::Value;
 
@@ -23,14 +23,6 @@ fn items(list: &Value) -> impl Iterator<Item = &Value> {
 
 fn in_flight(state: &Value) -> Vec<InFlight<'_>> {
     let (state, mut all) = (state.get("base").unwrap_or(state), Vec::new());
-    // A cluster has envelopes, or links of the form `[[from, to], queue]`. A network with notes has
-    // its envelopes in a field.
-    let network = &state["network"];
-    for item in items(network.get("under_way").unwrap_or(network)) {
-        all.extend(item.get("message").map(|message| (item["to"].as_u64(), message)));
-        let queued = items(&item[1]).filter_map(|queued| queued.get("Message"));
-        all.extend(queued.map(|message| (item[0][1].as_u64(), message)));
-    }
     // Raft's model has a bag of `[message, copies]`.
     for pair in items(&state["messages"]) {
         let to = select("*.mdest", &pair[0]).and_then(|(_, to)| to.as_u64());

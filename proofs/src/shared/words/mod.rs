@@ -1,16 +1,20 @@
-//! Counterexamples of Raft, Paxos, Multi-Paxos and Zab as plain events.
+//! The vocabularies in which the steps of a protocol's nodes are printed.
 //!
 //! A step becomes one sentence: the event, the changes of the nodes, and the messages that it
 //! sends. The wording reads the JSON of a trace, so one table serves a model, its wrappers and the
 //! code.
 
+pub(crate) mod code;
 mod corrections;
 mod network;
 mod phrases;
+pub(crate) mod store;
 
 use bisim_models::common::Params;
 use serde::Serialize;
 use serde_json::Value;
+
+pub(crate) use code::Code;
 
 use crate::report::{Trace, TraceStep, counted, to_value};
 use crate::shared::sentences::{NEXT_LINE, joined, listed, reword_steps};
@@ -41,22 +45,14 @@ pub(crate) struct Words {
     pub(crate) details: &'static [(&'static str, &'static str)],
     /// Lists the facts that matter at the end of a counterexample to the named property.
     pub(crate) ending: fn(&Params, &str, &Trace) -> Vec<String>,
+    /// The words that only the code needs.
+    pub(crate) code: Code,
 }
 
-/// The actions of a cluster, and those of the wrappers that add snapshots.
+/// The actions of the wrappers that add snapshots.
 const COMMON_ACTIONS: &[(&str, &str, &str)] = &[
-    ("Deliver", "{noun} {to}", "receives {message} from {from}"),
-    ("Duplicate", "{noun} {to}", "receives a copy of {message} from {from}"),
-    ("Copy", "the network", "duplicates {message} from {from} to {to}"),
-    ("Drop", "the network", "loses {message} from {from} to {to}"),
-    ("Break", "the link between {0} and {1}", "breaks"),
-    ("Tell", "{noun} {node}", "notices that its link to {peer} is broken"),
-    ("Durable", "{noun} {node}", "finishes a write"),
-    ("Fire", "{noun} {node}", "{timer}"),
-    ("Request", "{noun} {node}", "is asked to propose {request}"),
-    ("Crash", "{noun} {node}", "crashes"),
-    ("Restart", "{noun} {node}", "restarts"),
     ("Compact", "{noun} {node}", "takes a snapshot up to index {last}"),
+    ("Compact", "{noun} {node}", "takes a snapshot"),
     ("Snapshot", "{noun} {node}", "takes a snapshot of length {length}"),
 ];
 
@@ -68,14 +64,22 @@ const FALLS: [(&str, &str); 3] = [
 ];
 
 impl Words {
-    /// Returns a trace that prints as sentences, with the same steps as `trace` but without states.
-    ///
-    /// Returns `None` for a trace of the one-step check, which cannot be understood without its
-    /// generated initial state.
+    /// The vocabulary without any words.
+    pub(crate) const NONE: Self = Self {
+        noun: "node",
+        legend: None,
+        prepared: None,
+        actions: &[],
+        values: &[],
+        fields: &[],
+        details: &[],
+        ending: |_, _, _| Vec::new(),
+        code: Code::NONE,
+    };
+
+    /// Returns a trace of a model that prints as sentences, with the same steps as `trace` but
+    /// without states.
     pub(crate) fn reword(&self, trace: &Trace) -> Option<Trace> {
-        if trace.initial.get("node").is_some() {
-            return None;
-        }
         let initial = self.start(trace).map_or_else(|| trace.initial.clone(), Value::String);
         reword_steps(trace, initial, &|before, step| Some(self.sentence(before, step)))
     }
@@ -132,7 +136,6 @@ impl Words {
 
     /// Returns the subject and the predicate of an action.
     fn event(&self, action: &Value) -> Option<(String, String)> {
-        let action = action.get("Network").unwrap_or(action);
         self.actions.iter().chain(COMMON_ACTIONS).find_map(|(pattern, subject, predicate)| {
             let fields = phrases::matching(pattern, action)?;
             Some((self.fill(subject, fields)?, self.fill(predicate, fields)?))
@@ -173,9 +176,9 @@ impl Words {
     }
 }
 
-/// Returns the nodes of a state of a cluster or a model.
+/// Returns the nodes of a state of a model.
 fn nodes(state: &Value) -> Vec<&Value> {
     let state = state.get("base").unwrap_or(state);
-    let list = ["sites", "servers", "acceptors"].iter().find_map(|key| state.get(key)?.as_array());
-    list.into_iter().flatten().map(|site| site.get("node").unwrap_or(site)).collect()
+    let list = ["servers", "acceptors"].iter().find_map(|key| state.get(key)?.as_array());
+    list.into_iter().flatten().collect()
 }

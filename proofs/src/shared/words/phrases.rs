@@ -12,10 +12,19 @@ const COMMON_VALUES: &[(&str, &str)] = &[
     ("Command", "{command}"),
     ("Internal", "{}"),
     ("NoOp", "no-op"),
+    ("Client", "{}"),
+    ("Server", "{}"),
+    ("Applied", "the result {output} of request {sequence} of client {client}"),
+    ("NotLeader", "the news that it is not the leader"),
+    ("Busy", "the news that it is busy"),
+    ("Superseded", "the news that request {sequence} is out of date"),
+    ("Expired", "the news that the session of client {client} has expired"),
+    ("State", "the state {}"),
+    ("Session", "a session of client {client}"),
 ];
 
 /// Returns the name and the fields of an enum variant.
-fn variant(value: &Value) -> Option<(&str, &Value)> {
+pub(super) fn variant(value: &Value) -> Option<(&str, &Value)> {
     match value {
         Value::String(name) => Some((name, &Value::Null)),
         Value::Object(map) if map.len() == 1 => map.iter().next().map(|(name, it)| (&**name, it)),
@@ -80,6 +89,7 @@ impl Words {
         ];
         let mut patterns = self.values.iter().chain(COMMON_VALUES);
         let named = patterns.find_map(|(it, template)| self.fill(template, matching(it, value)?));
+        let named = (self.code.special)(value).or(named);
         let shaped = || SHAPES.iter().find_map(|shape| self.fill(shape, value));
         named.or_else(shaped).unwrap_or_else(|| match value {
             Value::Null => "none".to_owned(),

@@ -1,0 +1,150 @@
+//! The lesson of each seeded bug is in sentences, and marks only a step that is wrong.
+
+use std::path::Path;
+
+use bisim_proofs::checker::Verdict;
+use bisim_proofs::evidence::{Bug, BugOptions, Target, params_of};
+use bisim_proofs::report::{Reason, RunKind, Trace, TraceFile};
+use bisim_proofs::targets::targets;
+use serde::Deserialize as _;
+use serde_json::Value;
+
+use super::{bisim, exit, folder, stdout};
+
+/// Returns whether the correct system of `target` takes the first `steps` of `file`, and is then in
+/// the state `last`.
+fn is_correct(target: &Target, file: &TraceFile, steps: usize, last: &Value) -> bool {
+    let all = file.steps.iter().chain(file.cycle.iter().flatten());
+    let [initial, last] = [&file.initial, last].map(|state| {
+        let mut state = state.clone();
+        state.as_object_mut().map(|fields| fields.shift_remove("memory_of_bug"));
+        state
+    });
+    let steps = all.take(steps).cloned().collect();
+    let prefix = TraceFile { bug: None, initial, steps, last, cycle: None, ..file.clone() };
+    target.replay(&prefix).is_ok()
+}
+
+/// Checks that the correct model takes all steps of a report up to its mark, and not the marked
+/// one. `text` is the report on one line.
+pub(super) fn check_mark_in_model(folder: &Path, target: &Target, text: &str) {
+    let Some((_, rest)) = text.split_once(" bisim replay ") else { return };
+    let file =
+        TraceFile::read(&folder.join(rest.split(' ').next().unwrap_or_default())).expect("a trace");
+    let trace = target.replay(&file).expect("it replays").trace;
+    let states = Vec::from_iter(trace.stem.iter().chain(&trace.cycle).map(|step| &step.state));
+    let model = target
+        .model
+        .at(&params_of(target.model.parameters, &file).expect("bounds"))
+        .expect("a model");
+    // A temporal property cannot be replayed on a finite prefix.
+    let property = stateright::Model::properties(&model.prepared().model)[0].name.to_owned();
+    let file = TraceFile { property, verdict: Verdict::Holds, ..file };
+    let wrong = (1..=states.len()).find(|&it| !is_correct(target, &file, it, states[it - 1]));
+    let mark =
+        text.split_once(" mark step ").and_then(|(_, it)| it.split(' ').next()?.parse().ok());
+    assert_eq!(mark, wrong, "{text}");
+    assert_eq!(text.contains(" missing each step is correct"), wrong.is_none(), "{text}");
+}
+
+/// Returns the first word of the steps of a report that belongs to a raw value.
+fn raw_word(report: &str) -> Option<&str> {
+    let run = report.split_once("  counterexample: ")?.1;
+    let steps = run.lines().take_while(|line| line.starts_with(['▶']) || !is_paragraph(line));
+    steps.flat_map(str::split_whitespace).find(|word| {
+        let is_call =
+            word.match_indices('(').any(|(at, _)| word[..at].ends_with(char::is_alphanumeric));
+        is_call || word.contains(['=', '{', '}'])
+    })
+}
+
+fn is_paragraph(line: &str) -> bool {
+    line.strip_prefix("  ").is_some_and(|rest| rest.starts_with(char::is_lowercase))
+}
+
+/// Checks that the correct code would not have taken the step `number` of `trace`.
+fn check_mark_in_code(target: &Target, bug: &Bug, trace: &Trace, number: usize) {
+    let fates = bug.mutants.iter().map(|mutant| {
+        mutant.run(bug.slug, &BugOptions { preset: mutant.from, ..BugOptions::default() })
+    });
+    let fate = fates
+        .into_iter()
+        .find(|fate| fate.trace.as_ref() == Some(trace))
+        .expect("a mutant has this run");
+    let annotations = fate.trace.and_then(|it| it.annotations).expect("the run is annotated");
+    let step = &annotations.steps[number - 1];
+    let is_rejected = matches!(annotations.kind, RunKind::Diverged { .. } | RunKind::Operations)
+        || matches!(fate.reason, Some(Reason::Refused { .. } | Reason::Differs { .. }));
+    let is_wrong = match &step.event {
+        Some(event) => event.correct.as_ref().is_some_and(|correct| *correct != event.result),
+        None => step.deviation.is_some() || (is_rejected && number == trace.len()),
+    };
+    assert!(is_wrong, "{}: step {number} is correct", bug.slug);
+
+    // The same schedule takes the correct cluster to another state.
+    if let Some(file) =
+        fate.file.filter(|it| it.initial.get("sites").is_some() && number <= it.steps.len())
+    {
+        assert!(!is_correct(target, &file, number, &trace.stem[number - 1].state), "{}", bug.slug);
+    }
+}
+
+#[test]
+#[ignore = "long: .ci/run runs it"]
+fn long_each_bug_of_code_alone_has_a_lesson() {
+    let folder = folder("lessons");
+    for target in &targets() {
+        for bug in target.bugs.iter().filter(|bug| bug.model().is_none()) {
+            let output = bisim(&folder, &format!("check --bug {}", bug.slug));
+            if bug.mutants.is_empty() {
+                assert_eq!(exit(&output), 1);
+                assert!(String::from_utf8_lossy(&output.stderr).contains("cannot be injected"));
+                continue;
+            }
+            let text = stdout(&output);
+            assert_eq!((exit(&output), raw_word(&text)), (2, None), "{text}");
+            assert!(text.contains("\n  harm "), "{text}");
+            let is_marked = text.contains("\n▶");
+            assert_ne!(
+                is_marked,
+                text.contains("\n  missing "),
+                "describe it in code.toml: {text}"
+            );
+            if is_marked {
+                let json = stdout(&bisim(&folder, &format!("check --bug {} --json", bug.slug)));
+                let harm = &serde_json::from_str::<Value>(&json).unwrap()["results"][0]["harm"];
+                let number = harm["first_wrong_step"].as_u64().unwrap() as usize;
+                check_mark_in_code(
+                    target,
+                    bug,
+                    &Trace::deserialize(&harm["trace"]).unwrap(),
+                    number,
+                );
+            }
+        }
+    }
+}
+
+#[test]
+fn both_commands_print_one_lesson() {
+    let folder = folder("lessons-alike");
+    for slug in ["lock/late-sleeper", "raft/never-goes-back", "lock/no-margin-for-drift"] {
+        let [check, bugs] = ["check --bug", "bugs"].map(|command| {
+            let text = stdout(&bisim(&folder, &format!("{command} {slug}")));
+            let lesson = text.split_once("\n  bug  ").unwrap().1.split_once("\n  harm ").unwrap().0;
+            lesson.to_owned()
+        });
+        assert_eq!(check, bugs);
+        assert!(check.contains("\n▶"), "{check}");
+    }
+}
+
+#[test]
+fn a_bug_of_code_has_a_raw_run_and_no_bounds() {
+    let folder = folder("lessons-options");
+    let verbose = stdout(&bisim(&folder, "check --bug raft/never-goes-back --verbose"));
+    assert!(raw_word(&verbose).is_some(), "{verbose}");
+    let output = bisim(&folder, "check --bug raft/never-goes-back --set servers=2");
+    assert_eq!(exit(&output), 1);
+    assert!(String::from_utf8_lossy(&output.stderr).contains("leave out --set"));
+}
