@@ -6,6 +6,7 @@ use bisim::protocol::{Effect, Effects, Event, WriteId};
 
 use super::local::Local;
 use super::{Checked, Cluster, ClusterAction, ClusterState, Network, NodeMutation, handle, write};
+use crate::panics::guarded;
 use crate::report::{NodeEffect, NodeEvent, NodeInput, NodeResult, to_value};
 
 /// The most writes in a row that a trial completes. A broken node may write for ever.
@@ -60,8 +61,10 @@ impl<'a, P: Checked> Trial<'a, P> {
             Event::Recover(_) => NodeInput::Restart,
         };
         let before = result((self.node.clone(), self.disk.clone(), Vec::new()));
-        let [result, correct] =
-            [mutation, correct(mutation).as_ref()].map(|mutation| result(self.run(mutation)));
+        let [result, correct] = [mutation, correct(mutation).as_ref()].map(|mutation| {
+            // A node that panics has no effects.
+            guarded(|| result(self.run(mutation))).unwrap_or_else(|_| before.clone())
+        });
         let correct = Some(correct).filter(|correct| *correct != result);
         NodeEvent { micros: None, input, before, result, correct }
     }

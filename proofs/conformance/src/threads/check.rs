@@ -120,7 +120,9 @@ impl Check {
 
     /// Returns the check that has failed if an observer gives this reason.
     pub(super) fn of_reason(reason: &Reason) -> Self {
-        let Reason::Diverged { how, .. } = reason else { return Self::Panic };
+        let Reason::Diverged { how, .. } = reason else {
+            return Self::of_panic(&reason.to_string());
+        };
         match **how {
             Reason::NotEnabled { .. } => Self::Refusal,
             Reason::Values { .. } => Self::Difference,
@@ -132,7 +134,9 @@ impl Check {
     pub(super) fn of_panic(message: &str) -> Self {
         let own = FAILED.with_borrow(|failed| {
             let mut failed = failed.iter();
-            failed.find(|(_, own)| own.lines().next() == Some(message)).map(|(check, _)| *check)
+            failed
+                .find(|(_, own)| own.lines().next() == message.lines().next())
+                .map(|(check, _)| *check)
         });
         own.or_else(|| Self::of_explorer(message)).unwrap_or(Self::Panic)
     }

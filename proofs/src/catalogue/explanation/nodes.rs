@@ -33,7 +33,10 @@ pub(super) fn run(
         text += &(fold(&format!("   0  {}", trace.beginning()), 10) + "\n");
     }
     let mut before = &trace.initial;
-    for (index, (step, event)) in trace.stem.iter().zip(events).enumerate() {
+    for (index, (step, event)) in trace.stem.iter().chain(&trace.cycle).zip(events).enumerate() {
+        if index == trace.stem.len() {
+            text += "      from here on the steps repeat for ever\n";
+        }
         let mark = if index + 1 == trace.len() { mark } else { "" };
         text += &(fold(format!("{:>4}  {event}  {mark}", index + 1).trim_end(), 10) + "\n");
         if let Some(it) = annotations.get(index).filter(|it| has_own_words && !it.model.is_empty())

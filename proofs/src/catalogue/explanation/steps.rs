@@ -25,7 +25,7 @@ impl Steps {
         let annotations = trace.annotations.as_ref();
         let (kind, steps) = annotations.map(|it| (&it.kind, &it.steps[..])).unzip();
         let (steps, mut wrong) = (steps.unwrap_or_default(), None);
-        let (start, worded) = match (kind, in_words(target, trace)) {
+        let (start, mut worded) = match (kind, in_words(target, trace)) {
             (Some(kind @ (RunKind::Threads | RunKind::Diverged { .. })), _) => {
                 let first = steps.iter().find_map(|step| step.model.first());
                 let start = first.and_then(|step| described(target, &step.initial));
@@ -48,6 +48,11 @@ impl Steps {
                 (Some(start), both.into_iter().map(|(sentence, _)| sentence).collect())
             }
         };
+        if let Some(&RunKind::Stalled { faulty }) = kind
+            && let Some(first) = worded.get_mut(faulty)
+        {
+            first.insert_str(0, "the faults stop; ");
+        }
         // A data structure keeps its first wrong state, whereas threads race until the end.
         let mut declared =
             steps.iter().enumerate().filter_map(|(at, it)| Some((at, it.deviation?)));
