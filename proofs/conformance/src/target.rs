@@ -86,13 +86,15 @@ impl Target {
         if let Some(slug) = &file.bug {
             let bug = self.bugs.iter().find(|bug| bug.slug == slug);
             let bug = bug.ok_or_else(|| gone(&format!("bug {slug}")))?;
-            // Several mutants may share a system name, so use the first on which the trace replays.
+            // Several mutants may share a system name, so use the first that ends as recorded.
             let systems = bug.mutants.iter().map(|mutant| &mutant.system);
             let systems = systems.filter(|system| system.name() == file.system);
-            let mut replays = systems.map(|system| system.replay(file));
-            let first =
-                replays.next().ok_or_else(|| gone(&format!("{slug} in {}", file.system)))?;
-            return first.or_else(|why| replays.find_map(Result::ok).ok_or(why));
+            let replays = systems.map(|system| system.replay(file));
+            let best = replays.min_by_key(|replayed| match replayed {
+                Ok(replayed) => u8::from(replayed.verdict != file.verdict),
+                Err(_) => 2,
+            });
+            return best.ok_or_else(|| gone(&format!("{slug} in {}", file.system)))?;
         }
         if file.system == TraceFile::MODEL {
             return self.model.replay(file);

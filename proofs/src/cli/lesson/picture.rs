@@ -1,6 +1,6 @@
 //! The report on a seeded bug as a picture for an HTML page.
 
-use super::{Lesson, Paragraph, Run, introduction, rules};
+use super::{Lesson, Paragraph, Run, rules};
 use crate::report::{Picture, Trace};
 use crate::shared::sentences::sentence;
 use crate::targets::words_of_code;
@@ -11,7 +11,7 @@ impl Lesson<'_> {
         let Self { target, bug, check, options, run, explanation } = self;
         let name = format!("{}: {check}", target.name());
         // The most important paragraphs come first. A legend may refer to the options.
-        let mut paragraphs = introduction(target, bug);
+        let mut paragraphs = self.introduction();
         paragraphs.splice(1..1, explanation.iter().cloned().chain(rules(target, bug)));
         paragraphs.extend(Some(("note", bug.note.to_owned())).filter(|_| !bug.note.is_empty()));
         paragraphs.extend(options.clone().map(|options| ("options", options)));

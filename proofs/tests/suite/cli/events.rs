@@ -13,12 +13,12 @@ fn unfolded(text: &str) -> String {
 fn a_replay_prints_events_and_with_verbose_the_raw_states() {
     let traces = Path::new(env!("CARGO_MANIFEST_DIR")).join("logs/traces");
     for (name, event, raw) in [
-        ("2-raft-model", "server 2 is a Leader in term 3 with the log [0@3]", "current_term=3"),
+        ("2-raft-model", "server 2 is a leader in term 3 with the log [0@3]", "current_term=3"),
         ("2-raft-model", "9 server 0 counts its votes, and becomes the leader ◀", "BecomeLeader("),
-        ("2-raft-nodes", "5 server 1 times out, enters term 1, and votes for 1 6", "Fire("),
+        ("2-raft-nodes", "5 server 1 times out, enters term 1, votes for 1, starts", "Fire("),
         ("2-raft-nodes", "legend: a term is 1 more in the model", "Fire("),
-        ("1-paxos-sampled", "finishes a write", "the model allows"),
-        ("1-paxos-nodes", "sends a request to promise ballot 0 to 2, 3 and 4", "Prepare("),
+        ("1-paxos-sampled", "the bug changes step 5", "the model allows"),
+        ("1-paxos-nodes", "sends acceptor 0, acceptor 1 and acceptor 2 a request", "Prepare("),
     ] {
         let [plain, verbose] = ["", "--verbose"]
             .map(|flag| unfolded(&stdout(&bisim(&traces, &format!("replay {name}.json {flag}")))));
@@ -30,7 +30,7 @@ fn a_replay_prints_events_and_with_verbose_the_raw_states() {
 #[test]
 fn a_named_bug_shows_its_reason_and_its_run() {
     let text = unfolded(&stdout(&bisim(&folder("events-bugs"), "bugs channel/leaked-buffer")));
-    assert!(text.contains("steps values: value 0 was dropped 0 times"), "{text}");
+    assert!(text.contains("missing each step is correct, but the channel never drops"), "{text}");
     assert!(text.contains("1 thread 0 calls TrySend"), "{text}");
 }
 

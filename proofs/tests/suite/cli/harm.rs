@@ -253,8 +253,8 @@ fn the_page_of_a_bug_begins_with_the_explanation_of_check() {
 #[test]
 fn a_run_of_code_says_what_the_correct_algorithm_does_and_what_harm_follows() {
     for (slug, run, parts) in [
-        ("lock/relaxed-unlock", 0, ["in step 3 (▶)", "has release ordering", "a data race"]),
-        ("counter/looks-at-value", 1, ["(▶)", "refuses it, because the node has no", "Harm: "]),
+        ("lock/relaxed-unlock", 0, ["changes step 3 (▶)", "has release ordering", "a data race"]),
+        ("lock/looks-once", 0, ["(▶)", "and starts its polling timer", "Harm: "]),
     ] {
         let runs = runs_on_page("harm-of-code", &format!("bugs {slug} --preset quick"));
         after(runs[run]["end"].as_str().unwrap(), &parts);
@@ -262,11 +262,11 @@ fn a_run_of_code_says_what_the_correct_algorithm_does_and_what_harm_follows() {
 }
 
 #[test]
-fn a_page_has_sentences_for_the_steps_that_the_terminal_prints_raw() {
+fn a_page_has_sentences_for_specifications_and_operations() {
     for (slug, step, sentence) in [
         ("classics/without-turn", 1, "process 0 raises its flag"),
         ("classics/turn-before-flag", 1, "▶ process 0 gives the turn away"),
-        ("classics/no-choosing", 2, "process 0 reads the number of process 1"),
+        ("classics/no-choosing", 2, "process 0 reads number 0 of process 1"),
         ("classics/no-choosing", 3, "process 0 has read all other numbers"),
         ("counter/refusal-resets", 1, "▶ the caller subtracts "),
         ("hash_ring/keeps-old-weight", 1, "▶ bin 0 gets weight 1"),

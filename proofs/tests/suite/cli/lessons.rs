@@ -4,9 +4,8 @@ use std::path::Path;
 
 use bisim_proofs::checker::Verdict;
 use bisim_proofs::evidence::{Bug, BugOptions, Target, params_of};
-use bisim_proofs::report::{Reason, RunKind, Trace, TraceFile};
+use bisim_proofs::report::{Reason, RunKind, TraceFile, to_value};
 use bisim_proofs::targets::targets;
-use serde::Deserialize as _;
 use serde_json::Value;
 
 use super::{bisim, exit, folder, stdout};
@@ -38,7 +37,8 @@ pub(super) fn check_mark_in_model(folder: &Path, target: &Target, text: &str) {
         .at(&params_of(target.model.parameters, &file).expect("bounds"))
         .expect("a model");
     // A temporal property cannot be replayed on a finite prefix.
-    let property = stateright::Model::properties(&model.prepared().model)[0].name.to_owned();
+    let properties = stateright::Model::properties(&model.prepared().model);
+    let property = properties.first().map_or(file.property.clone(), |it| it.name.to_owned());
     let file = TraceFile { property, verdict: Verdict::Holds, ..file };
     let wrong = (1..=states.len()).find(|&it| !is_correct(target, &file, it, states[it - 1]));
     let mark =
@@ -63,13 +63,13 @@ fn is_paragraph(line: &str) -> bool {
 }
 
 /// Checks that the correct code would not have taken the step `number` of `trace`.
-fn check_mark_in_code(target: &Target, bug: &Bug, trace: &Trace, number: usize) {
+fn check_mark_in_code(target: &Target, bug: &Bug, trace: &Value, number: usize) {
     let fates = bug.mutants.iter().map(|mutant| {
         mutant.run(bug.slug, &BugOptions { preset: mutant.from, ..BugOptions::default() })
     });
     let fate = fates
         .into_iter()
-        .find(|fate| fate.trace.as_ref() == Some(trace))
+        .find(|fate| to_value(&fate.trace) == *trace)
         .expect("a mutant has this run");
     let annotations = fate.trace.and_then(|it| it.annotations).expect("the run is annotated");
     let step = &annotations.steps[number - 1];
@@ -77,7 +77,7 @@ fn check_mark_in_code(target: &Target, bug: &Bug, trace: &Trace, number: usize) 
         || matches!(fate.reason, Some(Reason::Refused { .. } | Reason::Differs { .. }));
     let is_wrong = match &step.event {
         Some(event) => event.correct.as_ref().is_some_and(|correct| *correct != event.result),
-        None => step.deviation.is_some() || (is_rejected && number == trace.len()),
+        None => step.deviation.is_some() || (is_rejected && number == annotations.steps.len()),
     };
     assert!(is_wrong, "{}: step {number} is correct", bug.slug);
 
@@ -85,7 +85,11 @@ fn check_mark_in_code(target: &Target, bug: &Bug, trace: &Trace, number: usize) 
     if let Some(file) =
         fate.file.filter(|it| it.initial.get("sites").is_some() && number <= it.steps.len())
     {
-        assert!(!is_correct(target, &file, number, &trace.stem[number - 1].state), "{}", bug.slug);
+        assert!(
+            !is_correct(target, &file, number, &trace["stem"][number - 1]["state"]),
+            "{}",
+            bug.slug
+        );
     }
 }
 
@@ -114,12 +118,7 @@ fn long_each_bug_of_code_alone_has_a_lesson() {
                 let json = stdout(&bisim(&folder, &format!("check --bug {} --json", bug.slug)));
                 let harm = &serde_json::from_str::<Value>(&json).unwrap()["results"][0]["harm"];
                 let number = harm["first_wrong_step"].as_u64().unwrap() as usize;
-                check_mark_in_code(
-                    target,
-                    bug,
-                    &Trace::deserialize(&harm["trace"]).unwrap(),
-                    number,
-                );
+                check_mark_in_code(target, bug, &harm["trace"], number);
             }
         }
     }
@@ -128,7 +127,7 @@ fn long_each_bug_of_code_alone_has_a_lesson() {
 #[test]
 fn both_commands_print_one_lesson() {
     let folder = folder("lessons-alike");
-    for slug in ["lock/late-sleeper", "raft/never-goes-back", "lock/no-margin-for-drift"] {
+    for slug in ["lock/late-sleeper", "raft/votes-in-the-past", "lock/no-margin-for-drift"] {
         let [check, bugs] = ["check --bug", "bugs"].map(|command| {
             let text = stdout(&bisim(&folder, &format!("{command} {slug}")));
             let lesson = text.split_once("\n  bug  ").unwrap().1.split_once("\n  harm ").unwrap().0;

@@ -102,7 +102,7 @@ fn a_pass_does_not_read_as_a_failure_and_json_keeps_its_names() {
 fn a_bug_or_a_file_in_the_wrong_place_leads_to_its_command() {
     for (args, says) in [
         ("raft/no-log-check", "run `bisim check raft --bug raft/no-log-check`"),
-        ("lock/relaxed-unlock", "run `bisim bugs lock/relaxed-unlock`"),
+        ("lock/relaxed-unlock", "run `bisim check mutex --bug lock/relaxed-unlock`"),
         ("lock --bug unfenced", "run `bisim check lease-lock --bug lock/unfenced`"),
         ("raft --bug lock/unfenced", "run `bisim check lease-lock --bug lock/unfenced`"),
         ("lock --bug unfencd", "did you mean lock/unfenced?"),

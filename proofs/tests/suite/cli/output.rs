@@ -155,7 +155,7 @@ fn a_trace_is_printed_where_none_can_be_written() {
 #[test]
 fn a_trace_begins_with_its_initial_state_and_a_lasso_has_its_steps() {
     let folder = folder("steps");
-    let text = stdout(&bisim(&folder, "check peterson --bug classics/without-turn"));
+    let text = stdout(&bisim(&folder, "check peterson --bug classics/without-turn --verbose"));
     assert!(text.contains("   0  pc: [A0,A0], c: [false,false], turn: 0\n"), "{text}");
     let text = stdout(&bisim(&folder, "check rw-lock --set rounds=0"));
     let (_, lasso) = text.split_once("a reader starves: ").expect("the lasso is told");

@@ -14,6 +14,8 @@ const STEPS_PER_WALK: usize = 60;
 
 /// The constants that enable the actions that the quick preset lacks.
 const VARIANTS: &[(&str, &[(&str, u32)])] = &[
+    ("bakery", &[("flicker", 1)]),
+    ("two-phase-commit", &[("managers", 1)]),
     ("channel", &[("capacity", 0)]),
     ("select", &[("rounds", 3)]),
     ("escrow-counter", &[("delayed", 1)]),

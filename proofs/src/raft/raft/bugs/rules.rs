@@ -113,18 +113,23 @@ pub(super) fn ignores_the_gap() -> Bug {
         .killed_by([edges(code, REJECTIONS, Disabled), schedules(code, Disabled)])
 }
 
-pub(super) fn never_goes_back() -> Bug {
-    let code = Code::on_event(|node, event| match &event {
+/// Drops each rejection of AppendEntries. With `CURRENT`, only those of the server's own term.
+fn without_rejections<const CURRENT: bool>() -> Code {
+    Code::on_event(|node, event| match &event {
         Event::Message { message: Message::AppendEntriesResponse(response), .. }
-            if matches!(response.result, AppendResult::Failure { .. })
-                && node.core().server().is_some_and(|it| it.current_term() == response.term) =>
+            if matches!(response.result, AppendResult::Failure { .. }) =>
         {
-            Vec::new()
+            let term = node.core().server().map(|server| server.current_term());
+            if CURRENT && term != Some(response.term) { vec![event] } else { Vec::new() }
         }
         _ => vec![event],
-    });
+    })
+}
+
+pub(super) fn never_goes_back() -> Bug {
+    let mutants = [without_rejections::<true>(), without_rejections::<false>()];
     known("raft/never-goes-back", "own")
         .title("a leader does not decrement nextIndex when a follower rejects AppendEntries")
         .source("Ongaro & Ousterhout 2014, Figure 2, Leaders: decrement nextIndex and retry")
-        .killed_by([edges(code, REJECTIONS, Missing)])
+        .killed_by(mutants.map(|code| edges(code, REJECTIONS, Missing)))
 }
