@@ -56,8 +56,8 @@ pub(super) fn select_bugs(words: &[String]) -> Result<Vec<Target>, String> {
         target.deferred = &[];
     }
     named.retain(|target| !target.bugs.is_empty());
-    let found: usize = named.iter().map(|target| target.bugs.len()).sum();
-    if found > 0 && found == words.len() {
+    let is_found = |word: &String| named.iter().flat_map(|of| &of.bugs).any(|bug| bug.slug == word);
+    if !named.is_empty() && words.iter().all(is_found) {
         return Ok(named);
     }
     let slugs: Vec<_> = targets().iter().flat_map(|of| &of.bugs).map(|bug| bug.slug).collect();

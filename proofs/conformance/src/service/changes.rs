@@ -15,6 +15,7 @@ use super::elections::is_majority;
 use super::inbox::Inbox;
 use super::ledger::Ledger;
 use crate::cluster::Scene;
+use crate::simulator::failures::OUTAGE;
 
 /// The membership changes requested from one member, in one configuration and since its restart.
 #[derive(Default)]
@@ -56,11 +57,12 @@ impl Changes {
             };
             let mut new = next.voters().filter(|id| !member.configuration().members.is_voter(*id));
             if let Some(id) = new.find(|id| !is_ready(*id)) {
-                return Err(format!("outage: the leader proposes voter {id} before it catches up"));
+                let why = format!("the leader proposes voter {id} before it catches up");
+                return Err(format!("{OUTAGE}: {why}"));
             }
             if !is_majority(next, is_ready) {
-                let why = "outage: the leader proposes voters of which no majority has caught up";
-                return Err(why.to_owned());
+                let why = "the leader proposes voters of which no majority has caught up";
+                return Err(format!("{OUTAGE}: {why}"));
             }
         }
         Ok(())

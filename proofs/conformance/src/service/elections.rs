@@ -12,6 +12,7 @@ use bisim::service::{Body, Configuration, Core, ELECTION_TICKS, Member, Membersh
 use super::inbox::Inbox;
 use super::{Driver, Table};
 use crate::cluster::Scene;
+use crate::simulator::failures::DISRUPTION;
 
 /// The election state observed at one member, in one configuration and since its restart.
 #[derive(Default)]
@@ -87,10 +88,7 @@ impl Elections {
             if let Effect::Send { to, message, .. } = effect
                 && let Body::PreVoteGranted(_) = message.body
             {
-                require(
-                    !self.hears_leader(scene.id),
-                    "the member grants a pre-vote beside a live leader",
-                )?;
+                require(!self.hears_leader(scene.id), DISRUPTION)?;
                 require(is_in_step(*to), "the member grants a pre-vote to a lagging candidate")?;
             }
         }

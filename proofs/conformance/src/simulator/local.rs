@@ -6,12 +6,9 @@ use std::ops::RangeInclusive;
 use bisim::protocol::{NodeId, Protocol};
 use bisim::store::{LeaseId, Timer};
 
+use super::failures::TWO_HOLDERS;
 use super::{Invariants, Micros, Observer, Rng, SECOND, Simulated, View, Workload};
 use crate::cluster::{Checked, Role};
-
-/// The beginning of the failure in which two clients hold what only one may hold.
-#[doc(hidden)]
-pub const TWO_HOLDERS: &str = "two clients hold";
 
 /// Returns the range of durations, in microseconds, of a timer in a simulation of leases. The
 /// server keeps a lease for 1 s. Clocks can differ by a fifth, so a client relies on it for 800 ms.

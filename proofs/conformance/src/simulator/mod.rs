@@ -8,6 +8,8 @@ mod clock;
 mod effects;
 mod event;
 mod excerpt;
+#[doc(hidden)]
+pub mod failures;
 mod faults;
 mod hardware;
 mod healed;
@@ -43,7 +45,7 @@ pub use event::Moment;
 pub use hardware::{Hardware, Usage};
 pub use healed::Healed;
 pub use history::{Operation, Outcome};
-pub use local::{Answers, FROM_SLEEPERS, Follows, Local, TWO_HOLDERS, Turn, lease_timer};
+pub use local::{Answers, FROM_SLEEPERS, Follows, Local, Turn, lease_timer};
 pub use mutant::{simulated, simulated_conflict};
 pub use observer::Observer;
 pub use script::{Replies, Script};

@@ -16,7 +16,10 @@ fn colour(is_black: bool) -> &'static str {
 fn describe(state: &State) -> String {
     let [active, black] = [state.active, state.black].map(|nodes| named("node", nodes.iter()));
     let (token, node) = (colour(state.token_black), state.tpos);
-    format!("active: {active}; black: {black}; the token is {token} and at node {node}")
+    format!(
+        "the token is {token} and at node {node}; the active set has {active}; the black \
+         set has {black}"
+    )
 }
 
 fn sentence(_: &State, action: Action, after: &State) -> Option<String> {

@@ -9,6 +9,7 @@ use bisim::service::{
 };
 use bisim::state_machine::{Applied, Command};
 
+use super::failures::{DISRUPTION, OUTAGE};
 use super::service::{Service, Table};
 use super::{shipped, simulated};
 use crate::cluster::NodeMutation;
@@ -53,7 +54,7 @@ pub(crate) fn pre_vote_beside_leader() -> Mutant {
             effects.push(Effect::Send { to: *from, message, after: None });
         }
     });
-    simulated::<Service<_>>(bug, "beside a live leader")
+    simulated::<Service<_>>(bug, DISRUPTION)
 }
 
 /// Returns a mutant whose leader credits any member's status to each node that is about to join.
@@ -68,7 +69,7 @@ pub(crate) fn stop_before_catching_up() -> Mutant {
         }
         _ => vec![event],
     });
-    simulated::<Service<_>>(bug, "outage")
+    simulated::<Service<_>>(bug, OUTAGE)
 }
 
 /// Returns a mutant of the Raft service whose leader applies and acknowledges a command that

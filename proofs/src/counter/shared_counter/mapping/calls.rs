@@ -104,7 +104,7 @@ impl Sequential for Calls {
         let call = match self.call(*operation) {
             Call::Add(amount) => format!("adds {amount} to"),
             Call::Subtract(amount) => format!("subtracts {amount} from"),
-            _ => "reads".to_owned(),
+            _ => return Some("the caller reads the count".to_owned()),
         };
         Some(format!("the caller {call} a count of {}", self.state.value))
     }
