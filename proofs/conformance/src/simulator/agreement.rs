@@ -7,6 +7,7 @@ use bisim::protocol::NodeId;
 use bisim::replica::Replica;
 use bisim::state_machine::{KeyValue, LoggedOf};
 
+use super::failures::OTHER_DECISION;
 use super::{Invariants, View};
 use crate::cluster::Checked;
 
@@ -46,7 +47,8 @@ where
             let first = self.decided.entry(place).or_insert_with(|| command.clone());
             if first != command {
                 return Err(format!(
-                    "{id} has decided {command:?} at index {place}, where {first:?} was decided"
+                    "{id} has decided {command:?} at index {place}, where {first:?} \
+                     {OTHER_DECISION}"
                 ));
             }
         }

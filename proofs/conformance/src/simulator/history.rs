@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 use bisim::state_machine::{KeyValue, KeyValueCommand, StateMachine};
 use bisim_history::{Limits, Outcome as Verdict, Specification, search};
 
+use super::failures::NOT_LINEARIZABLE;
+
 /// An operation on the simulated key-value store. No two operations write the same value.
 pub type Operation = KeyValueCommand<u32, u64>;
 
@@ -60,7 +62,7 @@ impl History {
                 Verdict::NotLinearizable => {
                     let part: Vec<_> =
                         found.witness().iter().map(|&id| text(&records[id])).collect();
-                    return Err(format!("not linearizable: key {key}: {}", part.join("; ")));
+                    return Err(format!("{NOT_LINEARIZABLE}: key {key}: {}", part.join("; ")));
                 }
                 _ => {
                     return Err(format!(

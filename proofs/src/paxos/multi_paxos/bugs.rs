@@ -14,11 +14,10 @@ use crate::cluster::{Checked, NodeMapping, NodeMutation, Nodes};
 use crate::evidence::{Bug, explored_at, known};
 use crate::refinement::Failure;
 use crate::shared::consensus::{Host, after};
+use crate::simulation::failures::OTHER_DECISION;
 use crate::simulation::simulated;
 
 type Code = NodeMutation<<FaultyMultiPaxos as NodeMapping>::Node>;
-
-const OTHER_DECISION: &str = "was decided";
 
 pub(super) fn bugs() -> Vec<Bug> {
     vec![

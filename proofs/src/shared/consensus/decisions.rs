@@ -9,6 +9,7 @@ use super::Core;
 use super::ledger::Ledger;
 use crate::cluster::Scene;
 use crate::simulation::Store;
+use crate::simulation::failures::OTHER_DECISION;
 
 type Command = LoggedOf<Store>;
 
@@ -60,7 +61,7 @@ impl Decisions {
             let command = core.command(index.0);
             if command.map_or(index.0 > core.snapshot().0, |command| command != chosen) {
                 return Err(format!(
-                    "the node has {command:?} at {index}, where {chosen:?} was decided"
+                    "the node has {command:?} at {index}, where {chosen:?} {OTHER_DECISION}"
                 ));
             }
         }

@@ -13,6 +13,7 @@ use super::decisions::Decisions;
 use super::timers::Timers;
 use super::{Core, trusts_peer};
 use crate::cluster::Scene;
+use crate::simulation::failures::NOT_DURABLE;
 use crate::simulation::{Observer, ReplicaSettings, Sketch, Store};
 
 /// Creates the observer of a cluster with these settings.
@@ -61,7 +62,7 @@ impl<C: Core<Command = LoggedOf<Store>>> Observer<Replica<C, Store>> for Outputs
         match node.core().backs(disk, message) {
             true => Ok(()),
             false => Err(format!(
-                "Durability: the node sends too early: its disk lacks what {message:?} promises"
+                "{NOT_DURABLE}: the node sends too early: its disk lacks what {message:?} promises"
             )),
         }
     }

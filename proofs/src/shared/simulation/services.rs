@@ -9,7 +9,7 @@ use bisim::service::{
 };
 use bisim::state_machine::{Applied, Command};
 
-use super::failures::{DISRUPTION, OUTAGE};
+use super::failures::{DISRUPTION, NOT_LINEARIZABLE, OUTAGE};
 use super::service::{Service, Table};
 use super::{shipped, simulated};
 use crate::cluster::NodeMutation;
@@ -38,7 +38,7 @@ pub fn read_at_deposed_leader() -> Mutant {
             effects.insert(0, Effect::Reply { reply, after: None });
         }
     });
-    simulated::<Service<_>>(bug, "not linearizable")
+    simulated::<Service<_>>(bug, NOT_LINEARIZABLE)
 }
 
 /// Returns a mutant whose voters grant pre-votes although they still hear from a leader.
@@ -88,5 +88,5 @@ pub fn command_after_stop() -> Mutant {
             effects.insert(0, Effect::Reply { reply, after: None });
         }
     });
-    simulated::<Service<_>>(bug, "not linearizable")
+    simulated::<Service<_>>(bug, NOT_LINEARIZABLE)
 }
