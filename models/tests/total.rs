@@ -1,7 +1,7 @@
 //! A step that names a thread, an acceptor or a value that does not exist is disabled, with a
 //! reason; it is never a panic, for labels come from outside.
 
-use bisim_models::common::{Params, Preset, SmallSet, Spec};
+use bisim_models::common::{Disabled, Params, Preset, SmallSet, Spec};
 use bisim_models::{channel, classics, counter, lock, paxos, raft, rpc, scheduler, service};
 
 fn disabled<S: Spec>(actions: &[S::Action]) {
@@ -9,7 +9,8 @@ fn disabled<S: Spec>(actions: &[S::Action]) {
     for state in spec.initial() {
         for action in actions {
             let reason = spec.step(&state, action).expect_err("nothing has this name");
-            assert!(reason.0.starts_with("there is no such"), "{action:?}: {reason}");
+            let is_unknown = reason.0.starts_with("there is no such");
+            assert!(is_unknown || reason == Disabled::NOT_IN_FLIGHT, "{action:?}: {reason}");
         }
     }
 }

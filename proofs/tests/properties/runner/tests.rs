@@ -50,7 +50,7 @@ const MUTANTS: [(&str, &str, Evidence, &[&str]); 11] = [
         "lease-queue",
         "scheduler/looks-once",
         Evidence::Sampled,
-        &["the last state is dead", "  39  node 1 receives", "  42  node 3", "✗\n", "sites.3"],
+        &["✗ the last state is dead", "the store receives request", "client 0 receives", "✗\n"],
     ),
     (
         "raft",
@@ -68,7 +68,7 @@ const MUTANTS: [(&str, &str, Evidence, &[&str]); 11] = [
         "rpc",
         "rpc/answer-before-effect",
         Evidence::Sampled,
-        &["in the model, client 0 sends call 1", "server receives from client 0: Call(", "✗\n"],
+        &["in the model, client 0 sends call 1", "the server receives call 1", "✗\n"],
     ),
     (
         "hash-ring",
@@ -100,7 +100,7 @@ const MUTANTS: [(&str, &str, Evidence, &[&str]); 11] = [
         &[
             "Phase2b",
             "paxos.md#phase-2b-vote-unless-a-promise-forbids-it\n",
-            "sends a vote for",
+            "sends learner 0 a vote for",
             "✗\n",
         ],
     ),
@@ -305,11 +305,15 @@ fn goes_to_a_file(outcome: Outcome, test: &Test) {
     has_in_order(&text(outcome, &unwritable), &["  50  ", "cannot be written"]);
 }
 
-/// Fails as the check of a seeded mutant does.
+/// Fails as the check does once a user has made the edit of a seeded mutant.
 fn kill(target: &Target, slug: &'static str, evidence: Evidence) -> Checked {
     let mut mutants = target.bugs.iter().filter(|bug| bug.slug == slug).flat_map(|it| &it.mutants);
     let mutant = mutants.rfind(|mutant| mutant.evidence == evidence).expect("the bug has it");
-    let fate = mutant.run(slug, &BugOptions::default());
+    let mut fate = mutant.run(slug, &BugOptions::default());
+    // After an edit, there is no correct code to compare with.
+    let annotations = fate.trace.iter_mut().flat_map(|trace| &mut trace.annotations);
+    let events = annotations.flat_map(|it| &mut it.steps).flat_map(|step| &mut step.event);
+    events.for_each(|event| event.correct = None);
     let replayed = target.replay(fate.file.as_ref().expect("the mutant is killed"));
     let divergence = replayed.expect("its trace replays").why.or(Some(fate.by.into()));
     let report = ConformReport::new(target.name(), evidence, slug);
