@@ -52,7 +52,7 @@ pub(crate) fn fault(rule: &Written) -> Option<&'static str> {
 
 /// An edit, with what it takes to run its test.
 pub struct NamedEdit {
-    /// The rule's family, target and title, as in `lock::mutex::lose_no_wake_up`.
+    /// The rule's family, target and title, as in `lock::mutex::avoid_lost_wake_ups`.
     pub name: String,
     /// The change.
     pub edit: Edit,

@@ -53,6 +53,12 @@ fn lines(paragraphs: &[Paragraph]) -> Vec<String> {
 fn reword(picture: &mut Picture, worded: &Trace) {
     for (drawn, step) in picture.steps.iter_mut().zip(worded.stem.iter().chain(&worded.cycle)) {
         drawn.title = sentence(step);
+        // Sentences number the threads of all roles together, so their columns do too.
+        if let Some(lane) = drawn.lane
+            && drawn.title.starts_with(&format!("thread {lane} "))
+        {
+            picture.lanes[lane] = format!("thread {lane}");
+        }
         // The column of a step names its subject, and a lone subject needs no name.
         let lane = drawn.lane.and_then(|lane| picture.lanes.get(lane));
         let subject = lane.map_or("the caller", String::as_str);

@@ -8,11 +8,11 @@ pub(super) const WORDS: Words = Words {
     legend: Some("a vote is written as value@ballot, or as [ballot value]"),
     prepared: None,
     actions: &[
-        ("Phase1a", "the leader of ballot {bal}", "asks for promises"),
-        ("Phase1b", "node {acc}", "promises ballot {bal}"),
-        ("Phase2a", "the leader of ballot {bal}", "proposes value {val} for slot {slot}"),
-        ("Phase2b", "node {acc}", "votes for value {val} in slot {slot} and ballot {bal}"),
-        ("Forget", "node {acc}", "forgets its vote in slot {slot}"),
+        ("Phase1a", "leader {bal}", "asks for promises for ballot {bal}"),
+        ("Phase1b", "acceptor {acc}", "promises ballot {bal}"),
+        ("Phase2a", "leader {bal}", "proposes value {val} for slot {slot} in ballot {bal}"),
+        ("Phase2b", "acceptor {acc}", "votes for value {val} in slot {slot} and ballot {bal}"),
+        ("Forget", "acceptor {acc}", "forgets its vote in slot {slot}"),
     ],
     values: &[
         ("OneA", ""),

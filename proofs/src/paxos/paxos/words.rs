@@ -13,10 +13,10 @@ pub(super) const WORDS: Words = Words {
     legend: None,
     prepared: None,
     actions: &[
-        ("Phase1a", "the leader of ballot {bal}", "asks for promises"),
-        ("Phase1b", "node {acc}", "promises ballot {bal}"),
-        ("Phase2a", "the leader of ballot {bal}", "proposes value {val}"),
-        ("Phase2b", "node {acc}", "votes for value {val} in ballot {bal}"),
+        ("Phase1a", "leader {bal}", "asks for promises for ballot {bal}"),
+        ("Phase1b", "acceptor {acc}", "promises ballot {bal}"),
+        ("Phase2a", "leader {bal}", "proposes value {val} in ballot {bal}"),
+        ("Phase2b", "acceptor {acc}", "votes for value {val} in ballot {bal}"),
     ],
     values: &[
         ("OneA", ""),
@@ -64,5 +64,8 @@ pub(crate) fn chosen_values(params: &Params, _: &str, trace: &Trace) -> Vec<Stri
         voters.entry(choice).or_default().push(&vote["acc"]);
     }
     voters.retain(|_, nodes| nodes.len() >= quorum as usize);
-    voters.iter().map(|(choice, nodes)| format!("{choice}, by {}", named("node", nodes))).collect()
+    voters
+        .iter()
+        .map(|(choice, nodes)| format!("{choice}, by {}", named("acceptor", nodes)))
+        .collect()
 }

@@ -31,7 +31,7 @@ pub(super) const EDITS: &[Edit] = &[
         slug: "waits-for-any-state",
         from: "wait(&self.state, CONTENDED)",
         to: "wait(&self.state, self.state.load(Relaxed))",
-        rule: "Lose no wake-up",
+        rule: "Avoid lost wake-ups",
         says: "A waiter misses an unlock after its swap, and sleeps on a free lock.",
         only_progress: true,
     },

@@ -11,7 +11,7 @@ use crate::step::Step;
 
 const TAKE: &str = "Take a free lock in one step";
 const MARK: &str = "Mark the word before sleeping";
-pub(super) const SLEEP: &str = "Lose no wake-up";
+pub(super) const SLEEP: &str = "Avoid lost wake-ups";
 const UNLOCK: &str = "Unlock first, then wake one";
 pub(super) const PUBLISH: &str = "Publish the data to the next holder";
 
