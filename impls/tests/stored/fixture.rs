@@ -32,8 +32,8 @@ impl Fixture {
     pub(crate) fn read<T: DeserializeOwned + Debug>(&self, kind: &str) -> Vec<T> {
         let read = |(json, bytes): (Value, Vec<u8>)| {
             let named: T = serde_json::from_value(json).expect(kind);
-            let (positional, rest) = postcard::take_from_bytes::<T>(&bytes).expect(kind);
-            assert_eq!((format!("{positional:?}"), rest.len()), (format!("{named:?}"), 0));
+            let positional: T = postcard::from_bytes_exact(&bytes).expect(kind);
+            assert_eq!(format!("{positional:?}"), format!("{named:?}"));
             named
         };
         self.forms(kind).into_iter().map(read).collect()
@@ -42,7 +42,7 @@ impl Fixture {
     /// Reads the values of a kind whose forms are still written in the same way.
     pub(crate) fn unchanged<T: Stored>(&self, kind: &str) -> Vec<T> {
         let values = self.read(kind);
-        let write = |value| (serde_json::json!(value), postcard::to_stdvec(value).unwrap());
+        let write = |value| (serde_json::json!(value), postcard::to_vec(value).unwrap());
         assert_eq!(values.iter().map(write).collect::<Vec<_>>(), self.forms(kind), "{kind}");
         values
     }

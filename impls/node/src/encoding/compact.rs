@@ -6,7 +6,7 @@ use serde::de::DeserializeOwned;
 
 /// Encodes an internal value, such as a message or a record, but not a user's value.
 pub(crate) fn encode(value: &impl Serialize) -> Bytes {
-    postcard::to_stdvec(value).expect("derived forms with known lengths always encode").into()
+    postcard::to_vec(value).expect("derived forms with known lengths always encode").into()
 }
 
 /// Decodes a value. It copies all bytes, so no value keeps a network buffer alive.

@@ -11,6 +11,8 @@ use super::{MAX_DEPTH, Token};
 
 type Result<T> = std::result::Result<T, Error>;
 
+const DAMAGED: &str = "the encoded value is truncated or damaged";
+
 thread_local! {
     /// The number of [`Error`]s that this thread has created. It is thread-local because serde
     /// creates errors without access to the `Reader`.
@@ -66,11 +68,12 @@ impl<'de> Reader<'de> {
     }
 
     pub(super) fn peek(&self) -> Result<Token<'de>> {
-        postcard::from_bytes(self.rest).map_err(Error::custom)
+        postcard::from_bytes(self.rest).map_err(|_| Error::custom(DAMAGED))
     }
 
     pub(super) fn take(&mut self) -> Result<Token<'de>> {
-        let (token, rest) = postcard::take_from_bytes(self.rest).map_err(Error::custom)?;
+        let (token, rest) =
+            postcard::take_from_bytes(self.rest).map_err(|_| Error::custom(DAMAGED))?;
         self.rest = rest;
         Ok(token)
     }

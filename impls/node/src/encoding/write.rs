@@ -23,7 +23,8 @@ impl Writer {
 
     fn put(&mut self, tokens: &[Token<'_>]) -> Result<&mut Self, Error> {
         for token in tokens {
-            postcard::to_io(token, &mut self.bytes).map_err(Error::custom)?;
+            let bytes = std::mem::take(&mut self.bytes);
+            self.bytes = postcard::serialize_with_flavor(token, bytes).map_err(Error::custom)?;
         }
         Ok(self)
     }

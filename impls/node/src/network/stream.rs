@@ -209,8 +209,10 @@ impl Encoder for Raw {
 
     fn encode(&mut self, (tag, bytes): Piece, buffer: &mut EncodeBuf<'_>) -> Result<(), Status> {
         if let Some(tag) = tag {
-            postcard::to_io(&tag, buffer.writer())
+            let mut room = [0; 8];
+            let tag = postcard::to_slice(&tag, &mut room)
                 .map_err(|_| Status::internal("cannot encode a message fragment"))?;
+            buffer.put_slice(tag);
         }
         buffer.put_slice(&bytes);
         Ok(())

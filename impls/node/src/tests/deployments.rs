@@ -29,7 +29,7 @@ async fn a_new_version_is_refused_after_a_kill_under_load() {
             let mut fleet = Fleet::with_writes(algorithm, earlier).await;
             let (client, acknowledged) = (fleet.client.clone(), Cell::new(3));
             let load = async {
-                for number in 4.. {
+                for number in 4..u64::MAX {
                     client.call(number).await.unwrap();
                     acknowledged.set(number);
                 }

@@ -36,7 +36,7 @@ macro_rules! observations {
 
         let number = AtomicU8::new(255);
         see(&number.fetch_add(2, SeqCst));
-        see(&number.fetch_update(SeqCst, SeqCst, |it| it.checked_sub(2)));
+        see(&number.try_update(SeqCst, SeqCst, |it| it.checked_sub(2)));
 
         for capacity in [0, 1] {
             let (sender, receiver) = mpsc::sync_channel(capacity);

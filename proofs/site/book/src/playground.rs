@@ -66,6 +66,8 @@ pub fn build(root: &Path, target_folder: &Path, is_in_book: bool) -> Result<Stri
 fn module(root: &Path, target_folder: &Path) -> Result<Vec<u8>, String> {
     let mut cargo = Command::new(env!("CARGO"));
     cargo.args(["build", "-p", "bisim-play", "--profile", "play", "--target", TARGET]);
+    // `PLAYGROUND_RUSTC` may be older than the compiler that has built this program.
+    cargo.arg("--ignore-rust-version");
     cargo.arg("--target-dir").arg(target_folder).current_dir(root).stdin(Stdio::null());
     // `RUSTFLAGS` would replace the target's flags in .cargo/config.toml.
     cargo.env("RUSTC", rustc()).env_remove("RUSTFLAGS");

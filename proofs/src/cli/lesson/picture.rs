@@ -13,7 +13,7 @@ impl Lesson<'_> {
         // The most important paragraphs come first. A legend may refer to the options.
         let mut paragraphs = self.introduction();
         paragraphs.splice(1..1, explanation.iter().cloned().chain(rules(target, bug)));
-        paragraphs.extend(Some(("note", bug.note.to_owned())).filter(|_| !bug.note.is_empty()));
+        paragraphs.extend((!bug.note.is_empty()).then(|| ("note", bug.note.to_owned())));
         paragraphs.extend(options.clone().map(|options| ("options", options)));
         let start = run.as_ref().and_then(|run| run.worded.initial.as_str()).filter(|_| !verbose);
         paragraphs.extend(start.map(|start| ("start", start.to_owned())));

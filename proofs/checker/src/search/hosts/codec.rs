@@ -34,7 +34,7 @@ impl<S: Serialize + DeserializeOwned + 'static> Codec<S> {
     pub(crate) fn new() -> Self {
         Self {
             write: Arc::new(|state, out| {
-                postcard::serialize_with_flavor(state, Append(out)).expect(SAME);
+                *out = postcard::serialize_with_flavor(state, std::mem::take(out)).expect(SAME);
             }),
             read: Arc::new(|bytes| {
                 let (state, rest) = postcard::take_from_bytes(bytes).expect(SAME);
@@ -59,31 +59,6 @@ impl<S: bisim_models::common::Plain> Codec<S> {
                 Untyped::new(state, to_json, number(bytes))
             }),
         }
-    }
-}
-
-/// A postcard output that appends to a vector. It avoids postcard's own `to_extend`, which creates
-/// an iterator for each byte.
-struct Append<'v>(&'v mut Vec<u8>);
-
-impl postcard::ser_flavors::Flavor for Append<'_> {
-    type Output = ();
-
-    fn try_push(&mut self, byte: u8) -> postcard::Result<()> {
-        self.0.push(byte);
-        Ok(())
-    }
-
-    fn try_extend(&mut self, bytes: &[u8]) -> postcard::Result<()> {
-        match bytes {
-            &[byte] => self.0.push(byte),
-            bytes => self.0.extend_from_slice(bytes),
-        }
-        Ok(())
-    }
-
-    fn finalize(self) -> postcard::Result<()> {
-        Ok(())
     }
 }
 

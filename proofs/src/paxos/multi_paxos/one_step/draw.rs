@@ -116,7 +116,7 @@ impl Draw<'_> {
             if stored < self.opened {
                 let (last, prefix) = (self.choices.within(older..=stored), &own[..older as usize]);
                 stale = self.extended(prefix, last, promised - 1)?.split_off(older as usize);
-                stored = Some(older).filter(|_| stale.is_sorted_by(|a, b| a.term == b.term))?;
+                stored = stale.is_sorted_by(|a, b| a.term == b.term).then_some(older)?;
             }
         }
         let reaches = self.opened;

@@ -86,9 +86,8 @@ pub(crate) use storage::{Command, Plan, Storage, compact, is_compacted_within, i
 /// Converts a node to a struct or a tuple with the same fields in the same order, or back. The
 /// fields of nodes are private, but their serde forms are stable.
 pub(crate) fn convert<T: DeserializeOwned>(from: &impl Serialize) -> T {
-    let bytes = postcard::to_stdvec(from).expect("a node has a serde form");
-    let converted = postcard::take_from_bytes(&bytes).ok().filter(|(_, rest)| rest.is_empty());
-    converted.expect("both types have the same fields").0
+    let bytes = postcard::to_vec(from).expect("a node has a serde form");
+    postcard::from_bytes_exact(&bytes).expect("both types have the same fields")
 }
 
 /// Returns the last index that a majority of `members` stores, with `own` as the leader's index.
