@@ -14,8 +14,8 @@ pub(super) const UNSERIALIZABLE: &str = "<cannot be serialized";
 ///
 /// The result is that of [`serde_json::to_value`], except that this function never fails:
 ///
-/// - A key that is a tuple, a struct or another compound value becomes its own JSON text, as in
-///   `{"[1,2]": true}`.
+/// - A key that is an `Option`, a tuple, a struct or another compound value becomes its own JSON
+///   text, as in `{"[1,2]": true}`.
 /// - An integer that needs more than 64 bits becomes a string of its digits.
 /// - A part whose `Serialize` returns an error becomes the string `<cannot be serialized: why>`.
 ///   If it panics, such a string replaces the whole value.
@@ -28,7 +28,7 @@ fn unless_it_panics(convert: &dyn Fn() -> Value) -> Value {
 }
 
 fn convert(value: &(impl Serialize + ?Sized)) -> Value {
-    value.serialize(Lenient).unwrap_or_else(failed)
+    value.serialize(Lenient { is_key: false }).unwrap_or_else(failed)
 }
 
 fn failed(why: impl Display) -> Value {
@@ -37,7 +37,9 @@ fn failed(why: impl Display) -> Value {
 
 /// The serializer of [`to_value`]. It replaces that of `serde_json` instead of running after it, so
 /// that the `Serialize` of each model is compiled once.
-struct Lenient;
+struct Lenient {
+    is_key: bool,
+}
 
 /// A list or an object that is being serialized.
 #[derive(Default)]
@@ -119,7 +121,8 @@ impl Serializer for Lenient {
     }
 
     fn serialize_some<T: Serialize + ?Sized>(self, value: &T) -> Result<Value> {
-        value.serialize(self)
+        // The quotes of a key's JSON text tell `Some("null")` from `None`.
+        if self.is_key { Ok(convert(value).to_string().into()) } else { value.serialize(self) }
     }
 
     fn serialize_unit_variant(self, _: &str, _: u32, name: &str) -> Result<Value> {
@@ -173,6 +176,10 @@ impl ser::SerializeMap for Compound {
     type Error = Error;
 
     fn serialize_key<T: Serialize + ?Sized>(&mut self, key: &T) -> Result<()> {
+        if let Ok(Value::String(text)) = key.serialize(Lenient { is_key: true }) {
+            self.key = text;
+            return Ok(());
+        }
         let entry = Strict.collect_map([(key, ())]).ok();
         let strict = entry.and_then(|entry| entry.as_object()?.keys().next().cloned());
         self.key = strict.unwrap_or_else(|| convert(key).to_string());

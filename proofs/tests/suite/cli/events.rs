@@ -38,7 +38,7 @@ fn a_named_bug_shows_its_reason_and_its_run() {
 fn a_check_prints_events_and_its_json_keeps_the_actions() {
     let folder = folder("events");
     for (args, event, action) in [
-        ("paxos --bug paxos/ignores-reported-values", "ballot 1 proposes value", "Phase2a"),
+        ("paxos --bug paxos/ignores-reported-values", "leader 1 proposes value", "Phase2a"),
         (
             "zab --bug zab/proposes-too-late",
             "and commits up to (1, 1) ✗",
