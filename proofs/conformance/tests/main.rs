@@ -44,11 +44,28 @@ fn with_own_seeds(body: impl FnOnce()) {
     passes_in_a_process(|command| command.env_remove("BISIM_SEED"));
 }
 
+/// Runs `body`, a test that uses up or changes something of its process, in a child. A shell runs
+/// `set_up` first.
+#[cfg(all(unix, feature = "stand-ins"))]
+fn in_a_process(set_up: &str, body: impl FnOnce()) {
+    if env::var_os("IS_CHILD").is_some() {
+        return body();
+    }
+    let (mut shell, script) = (Command::new("sh"), format!("{set_up}; exec \"$0\" \"$@\""));
+    shell.args(["-c", &script]).arg(env::current_exe().expect("a test has a file"));
+    passes(shell.env("IS_CHILD", "1"));
+}
+
 /// Runs the current test again in a process that `configure` sets up, and asserts that it passes.
 fn passes_in_a_process(configure: impl FnOnce(&mut Command) -> &mut Command) {
-    let (thread, program) = (thread::current(), env::current_exe().expect("a test has a file"));
+    passes(configure(&mut Command::new(env::current_exe().expect("a test has a file"))));
+}
+
+/// Asserts that the current test passes in `program`.
+fn passes(program: &mut Command) {
+    let thread = thread::current();
     let name = thread.name().expect("a test's thread has its name");
-    let ended = output(configure(Command::new(program).args(["--exact", name])));
+    let ended = output(program.args(["--exact", name]));
     let said = String::from_utf8_lossy(&ended.stdout);
     assert!(said.contains("ok. 1 passed"), "{said}");
 }

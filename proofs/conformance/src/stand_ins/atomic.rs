@@ -14,6 +14,7 @@ macro_rules! atomic {
 
         #[expect(missing_docs, reason = "the methods are std's")]
         impl$(<$T>)? $atomic$(<$T>)? {
+            #[track_caller]
             pub const fn new(value: $value) -> Self {
                 Self(atomic::$atomic::new(value), Id::new())
             }
@@ -24,6 +25,11 @@ macro_rules! atomic {
 
             pub const fn into_inner(self) -> $value {
                 self.0.into_inner()
+            }
+
+            /// A check does not see the accesses through this pointer.
+            pub const fn as_ptr(&self) -> *mut $value {
+                self.0.as_ptr()
             }
 
             #[track_caller]
@@ -51,6 +57,13 @@ macro_rules! atomic {
                 &self, current: $value, new: $value, success: Ordering, failure: Ordering,
             ) -> Result<$value, $value> {
                 self.write(|| self.0.compare_exchange(current, new, success, failure))
+            }
+
+            #[deprecated = "use `compare_exchange` or `compare_exchange_weak`"]
+            #[expect(deprecated, reason = "it stands in for a deprecated method")]
+            #[track_caller]
+            pub fn compare_and_swap(&self, current: $value, new: $value, order: Ordering) -> $value {
+                self.write(|| self.0.compare_and_swap(current, new, order))
             }
 
             /// In a check, this sometimes fails although the value is `current`.
@@ -107,12 +120,14 @@ macro_rules! atomic {
         }
 
         impl$(<$T>)? Default for $atomic$(<$T>)? {
+            #[track_caller]
             fn default() -> Self {
                 Self(Default::default(), Id::new())
             }
         }
 
         impl$(<$T>)? From<$value> for $atomic$(<$T>)? {
+            #[track_caller]
             fn from(value: $value) -> Self {
                 Self::new(value)
             }
@@ -145,3 +160,40 @@ impl AtomicBool {
         self.fetch_xor(true, order)
     }
 }
+
+/// Defines the methods of `AtomicPtr` that change its address.
+macro_rules! address_updates {
+    ($($update:ident)*) => {
+        #[expect(missing_docs, reason = "the methods are std's")]
+        impl<T> AtomicPtr<T> {$(
+            #[track_caller]
+            pub fn $update(&self, value: usize, order: Ordering) -> *mut T {
+                self.write(|| self.0.$update(value, order))
+            }
+        )*}
+    };
+}
+
+address_updates!(fetch_ptr_add fetch_ptr_sub fetch_byte_add fetch_byte_sub);
+address_updates!(fetch_and fetch_or fetch_xor);
+
+impl<T> fmt::Pointer for AtomicPtr<T> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.fmt(f)
+    }
+}
+
+macro_rules! initial_values {
+    ($($name:ident: $atomic:ident = $value:literal),*) => {$(
+        #[doc = concat!("The stand-in for [`std::sync::atomic::", stringify!($name), "`].")]
+        #[deprecated = "use `new`"]
+        #[expect(clippy::declare_interior_mutable_const, reason = "std declares it so")]
+        pub const $name: $atomic = $atomic::new($value);
+    )*};
+}
+
+initial_values!(
+    ATOMIC_BOOL_INIT: AtomicBool = false,
+    ATOMIC_ISIZE_INIT: AtomicIsize = 0,
+    ATOMIC_USIZE_INIT: AtomicUsize = 0
+);

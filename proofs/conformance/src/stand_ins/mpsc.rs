@@ -36,6 +36,7 @@ impl<T> Channel<T> {
     }
 
     /// Begins a step.
+    #[track_caller]
     fn lock(&self) -> Guard<'_, T> {
         scheduler::switch();
         lock(&self.state)
@@ -124,12 +125,14 @@ impl<T> Channel<T> {
 }
 
 /// The stand-in for [`std::sync::mpsc::channel`].
+#[track_caller]
 pub fn channel<T>() -> (Sender<T>, Receiver<T>) {
     let (sender, receiver) = sync_channel(usize::MAX);
     (Sender(sender), receiver)
 }
 
 /// The stand-in for [`std::sync::mpsc::sync_channel`].
+#[track_caller]
 pub fn sync_channel<T>(capacity: usize) -> (SyncSender<T>, Receiver<T>) {
     let values = VecDeque::new();
     let state =

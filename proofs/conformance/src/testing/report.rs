@@ -103,9 +103,10 @@ impl Report {
         self.seed.map_or(Ok(()), |seed| write!(f, "\nreplay: {SEED}={seed} cargo test"))
     }
 
-    /// Writes a counterexample as numbered sentences, and then the failure.
+    /// Writes the notes, a counterexample as numbered sentences, and then the failure.
     fn write_described(&self, f: &mut fmt::Formatter<'_>, trace: &Trace) -> fmt::Result {
         self.write_replay(f)?;
+        self.notes.iter().try_for_each(|note| write!(f, "\n{}", fold(note, 4)))?;
         write!(f, "\ncounterexample, {}:", trace.extent())?;
         for (number, step) in (1..).zip(&trace.stem) {
             let sentence = step.action.as_str().unwrap_or_default();

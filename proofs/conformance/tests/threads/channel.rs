@@ -162,6 +162,7 @@ fn each_bug_shrinks_to_its_calls_and_ends_with_what_the_model_says() {
         let steps = ends(&report, Violated, ending);
         assert_eq!(steps.iter().filter(|step| step.contains(" calls ")).count(), calls, "{report}");
         assert!(steps.len() <= 20 && steps[1].contains(file!()), "{report}");
+        assert!(bug == Bug::CloseWakesOne || !report.to_string().contains("coarse"), "{report}");
     }
 }
 

@@ -5,28 +5,15 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering::SeqCst;
 use std::time::Duration;
 
+use bisim_conformance::Test;
 use bisim_conformance::Verdict::{Holds, Truncated, Vacuous, Violated};
 use bisim_conformance::stand_ins::sync::atomic::AtomicBool;
 use bisim_conformance::stand_ins::sync::{Mutex, RwLock, RwLockWriteGuard};
 use bisim_conformance::stand_ins::thread;
 use bisim_conformance::stand_ins::time::Instant;
-use bisim_conformance::{Report, Test};
 
-use super::Rules;
+use super::{Rules, check, check_with, counter};
 use crate::ends;
-
-/// A model whose only call always returns, and which counts the calls.
-fn counter() -> Rules<u8, ()> {
-    Rules::new(vec![0], vec![()], |count, ()| count.checked_add(1))
-}
-
-fn check_with<I: Default + Send + Sync + 'static>(test: Test, call: fn(&I)) -> Report {
-    test.threads(&counter(), |_| I::default(), move |code, ()| call(code), |_, ()| [()])
-}
-
-fn check<I: Default + Send + Sync + 'static>(call: fn(&I)) -> Report {
-    check_with(Test::new().cases(100), call)
-}
 
 struct LocksOnDrop<'a>(&'a Mutex<()>);
 
@@ -150,11 +137,35 @@ fn a_downgraded_lock_admits_no_writer() {
 }
 
 #[test]
+fn a_report_names_the_origin_of_each_object_and_shows_each_spawn() {
+    struct Pool(AtomicBool, Arc<Mutex<()>>);
+
+    impl Default for Pool {
+        fn default() -> Self {
+            Self(AtomicBool::new(false), Arc::default())
+        }
+    }
+
+    let created = line!() - 4;
+    let report = check(|pool: &Pool| {
+        drop(pool.1.lock());
+        (0..4).for_each(|_| drop(thread::spawn(|| ())));
+        (0..7).for_each(|_| pool.0.store(true, SeqCst));
+        panic!("the pool has failed");
+    });
+    let steps = ends(&report, Violated, &format!("atomic 1 is created at {}:{created}:", file!()));
+    ends(&report, Violated, &format!("mutex 1 is first used at {}:{}:", file!(), created + 6));
+    ends(&report, Violated, "... 5 further steps of loops");
+    assert_eq!(steps.iter().filter(|step| step.contains(" spawns ")).count(), 4, "{report}");
+}
+
+#[test]
 fn a_test_without_calls_or_without_overlap_is_vacuous() {
     let empty = Rules::<u8, ()>::new(vec![0], Vec::new(), |_, ()| None);
     ends(&Test::new().threads(&empty, |_| (), |(), ()| (), |_, ()| [()]), Vacuous, "no call");
     let unswapped = check(|mutex: &std::sync::Mutex<()>| drop(mutex.lock()));
     ends(&unswapped, Vacuous, "no two calls overlap");
+    ends(&unswapped, Vacuous, "the code uses: none");
 }
 
 #[test]

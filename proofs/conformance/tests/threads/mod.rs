@@ -2,14 +2,20 @@
 
 #![expect(clippy::unwrap_used, reason = "the code under test locks as users do")]
 
+mod cells;
 mod channel;
 mod hazards;
+mod loops;
+mod parking_lot;
+mod poison;
+mod semaphores;
 mod stand_ins;
 mod steps;
 
 use std::fmt::Debug;
 use std::hash::Hash;
 
+use bisim_conformance::{Report, Test};
 use stateright::{Model, Property};
 
 /// A model with fixed actions, and a function for their effects.
@@ -45,4 +51,38 @@ impl<S: Clone + Debug + Hash, A: Clone> Model for Rules<S, A> {
     fn properties(&self) -> Vec<Property<Self>> {
         vec![Property::always("the rule", |rules: &Self, state| (rules.invariant)(state))]
     }
+}
+
+/// A model whose only call always returns, and which counts the calls.
+fn counter() -> Rules<u8, ()> {
+    Rules::new(vec![0], vec![()], |count, ()| count.checked_add(1))
+}
+
+/// Checks that `call` always returns.
+fn check_with<I: Default + Send + Sync + 'static>(test: Test, call: fn(&I)) -> Report {
+    test.threads(&counter(), |_| I::default(), move |code, ()| call(code), |_, ()| [()])
+}
+
+fn check<I: Default + Send + Sync + 'static>(call: fn(&I)) -> Report {
+    check_with(Test::new().cases(100), call)
+}
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Gate {
+    Open,
+    Wait,
+}
+
+fn gate_model() -> Rules<bool, Gate> {
+    Rules::new(vec![false], vec![Gate::Open, Gate::Wait], |is_open, call| {
+        (*is_open || call == Gate::Open).then_some(true)
+    })
+}
+
+/// Checks a gate, at which calls wait until it has been opened.
+fn gate<I: Default + Send + Sync + 'static>(
+    test: Test,
+    call: impl Fn(&I, &Gate) + Send + Sync + 'static,
+) -> Report {
+    test.threads(&gate_model(), |_| I::default(), call, |_, _| [()])
 }

@@ -111,3 +111,51 @@ fn an_internal_step_must_happen_before_a_call_stays_blocked() {
     ends(&worker(Test::new(), 1, false), Violated, "return () in the state (0, false)");
     ends(&worker(Test::new().max_states(1_000), usize::MAX, true), Truncated, "raise `max_states`");
 }
+
+/// Checks code whose calls all return at once, against a model that counts down from `start`.
+/// `Submit` counts, and `AwaitIdle` waits for zero. `None` is an internal step without an effect.
+fn countdown(start: u8, skips: bool, label: fn(&u8, &Option<Call>) -> Label<Call, ()>) -> Report {
+    let actions = vec![Some(Call::Submit), Some(Call::AwaitIdle), None];
+    let model = Rules::new(vec![start], actions, |left, action| match action {
+        Some(Call::Submit) => Some(left.saturating_sub(1)),
+        Some(Call::AwaitIdle) => (*left == 0).then_some(0),
+        None => Some(*left),
+    });
+    let thread = move |(): &(), caller: Caller<'_, Call, ()>| {
+        caller.make_calls(|call| (!skips || *call == Call::Submit).then(thread::yield_now));
+    };
+    Test::new().cases(500).threads_in_steps(&model, |_| (), thread, label)
+}
+
+fn own_thread(_: &u8, action: &Option<Call>) -> Label<Call, ()> {
+    action.map_or(Label::Internal, |call| Label::Return(call as usize, call, ()))
+}
+
+#[test]
+fn a_call_that_no_walk_enables_is_made_and_one_that_is_always_skipped_is_named() {
+    ends(&countdown(100, false, own_thread), Violated, "the call must wait");
+    let report = countdown(100, true, own_thread);
+    assert!(report.to_string().contains("AwaitIdle is always skipped"), "{report}");
+}
+
+#[test]
+fn a_label_need_not_know_a_disabled_action() {
+    let report = countdown(1, false, |left, action| {
+        assert!(*left == 0 || *action != Some(Call::AwaitIdle));
+        own_thread(left, action)
+    });
+    ends(&report, Violated, "the call must wait");
+}
+
+#[test]
+fn an_internal_step_that_changes_nothing_releases_no_call() {
+    let actions = (0..2).map(|thread| Label::Return(thread, (), ())).chain([Label::Internal]);
+    let model =
+        Rules::new(vec![()], actions.collect(), |(), it| (it == Label::Internal).then_some(()));
+    let thread = |(): &(), caller: Caller<'_, (), ()>| {
+        caller.make_calls(|()| std::iter::repeat_with(thread::park).last());
+    };
+    let report =
+        Test::new().cases(100).threads_in_steps(&model, |_| (), thread, |_, it| it.clone());
+    ends(&report, Holds, "100 end with a blocked call");
+}

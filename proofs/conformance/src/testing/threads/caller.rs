@@ -89,7 +89,7 @@ where
         }
         for &thread in &threads {
             let (code, calls, body) = (Arc::clone(&code), Arc::clone(calls), Arc::clone(&body));
-            scheduler::spawn(Some(Name::Caller(thread)), move || {
+            scheduler::spawn(Name::Caller(thread), move || {
                 body(&code, Caller { thread, calls: &calls, reply: PhantomData });
                 finish(thread);
             });

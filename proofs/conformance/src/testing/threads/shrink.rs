@@ -6,21 +6,18 @@ use std::mem::discriminant;
 
 use stateright::Model;
 
-use super::check::{Check, Counts, Stop};
-use super::history::Failure;
-use crate::scheduler::{Case, Run};
+use super::counts::Counts;
+use super::judge::{CONFIRMATION, Failed, Judge, Stop};
+use crate::scheduler::{Case, PATIENCE};
 
 /// The number of random schedules on which a smaller case is tried if it passes on its own.
 const SCHEDULES: u64 = 200;
 
-/// A case with its recorded schedule, and the run that has failed.
-pub(super) struct Failed<S, R> {
-    pub(super) case: Case,
-    pub(super) run: Run,
-    pub(super) failure: Failure<S, R>,
-}
-
 impl<S, R> Failed<S, R> {
+    fn is_like(&self, other: &Self) -> bool {
+        discriminant(&self.failure) == discriminant(&other.failure)
+    }
+
     /// Returns the measures that shrinking lowers, the most important first.
     fn size(&self) -> [usize; 5] {
         let Self { case, run, .. } = self;
@@ -30,7 +27,9 @@ impl<S, R> Failed<S, R> {
 }
 
 struct Shrinker<'a, M: Model, C, R> {
-    check: &'a Check<'a, M, C, R>,
+    judge: &'a Judge<'a, M, C, R>,
+    /// The patience after which a loop counts as endless.
+    confirmation: usize,
     best: Failed<M::State, R>,
     /// Whether a case has reached a limit, which each further attempt could reach again.
     has_given_up: bool,
@@ -38,7 +37,7 @@ struct Shrinker<'a, M: Model, C, R> {
 
 /// Returns the smallest case found that fails in the same way as `failed`.
 pub(super) fn shrink<M, C, R>(
-    check: &Check<'_, M, C, R>,
+    judge: &Judge<'_, M, C, R>,
     failed: Failed<M::State, R>,
 ) -> Failed<M::State, R>
 where
@@ -47,11 +46,28 @@ where
     R: Clone + PartialEq + 'static,
 {
     // shuttle prints a line for each run that ends while a thread unwinds.
-    let mut shrinker = Shrinker { check, has_given_up: failed.run.was_unwinding, best: failed };
-    while shrinker.remove_calls() {}
-    shrinker.attempt(with_random_schedules(&shrinker.best.case), false);
-    while shrinker.remove_deviation() {}
-    shrinker.best
+    if failed.run.was_unwinding {
+        return failed;
+    }
+    let rerun = |case: &Case| match judge
+        .verdicts(vec![case.clone()], CONFIRMATION, &mut Counts::default())
+        .next()?
+    {
+        (_, Err(Stop::Failed(failed))) => Some(*failed),
+        _ => None,
+    };
+    let shrunk =
+        |best, confirmation| Shrinker { judge, confirmation, best, has_given_up: false }.finish();
+
+    // Confirming each endless loop is slow, so at first only the smallest one is confirmed.
+    if failed.run.was_busy
+        && let Some(copy) = rerun(&failed.case)
+        && let Some(confirmed) = rerun(&shrunk(copy, 2 * PATIENCE).case)
+        && confirmed.is_like(&failed)
+    {
+        return confirmed;
+    }
+    shrunk(failed, CONFIRMATION)
 }
 
 fn with_random_schedules(case: &Case) -> Vec<Case> {
@@ -64,6 +80,13 @@ where
     C: Debug,
     R: Clone + PartialEq + 'static,
 {
+    fn finish(mut self) -> Failed<M::State, R> {
+        while self.remove_calls() {}
+        self.attempt(with_random_schedules(&self.best.case), false);
+        while self.remove_deviation() {}
+        self.best
+    }
+
     /// Removes a call or two, or takes an earlier initial state. Returns whether that succeeded.
     fn remove_calls(&mut self) -> bool {
         let case = self.best.case.clone();
@@ -104,13 +127,11 @@ where
             return false;
         }
         let mut has_shrunk = false;
-        for (_, verdict) in self.check.verdicts(cases, &mut Counts::default()) {
+        for (_, verdict) in self.judge.verdicts(cases, self.confirmation, &mut Counts::default()) {
             match verdict {
                 Ok(()) => {}
                 Err(Stop::Failed(failed)) => {
-                    let is_alike =
-                        discriminant(&failed.failure) == discriminant(&self.best.failure);
-                    if is_alike && failed.size() < self.best.size() {
+                    if failed.is_like(&self.best) && failed.size() < self.best.size() {
                         (self.best, has_shrunk) = (*failed, true);
                     }
                 }

@@ -1,0 +1,68 @@
+//! The input and the output of the scheduler: a case, and the record of its run.
+
+use std::time::Duration;
+
+use super::event::{Event, Name};
+use super::schedule::Deviations;
+
+/// The number of steps without a call or a return after which a run counts as at rest.
+pub(crate) const PATIENCE: usize = 300;
+
+/// A call that a case makes.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) struct Planned {
+    /// A number that no other call of the case has.
+    pub(crate) id: usize,
+    pub(crate) thread: usize,
+    /// The index among the model's calls.
+    pub(crate) call: usize,
+}
+
+/// The settings of a test that change its runs.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Settings {
+    /// Whether the blocked callers are unwound at the end, instead of being leaked.
+    pub(crate) unwinds: bool,
+    /// The longest timeout of a wait that may expire.
+    pub(crate) longest_timeout: Duration,
+}
+
+impl Settings {
+    pub(crate) const DEFAULT: Self = Self { unwinds: false, longest_timeout: Duration::MAX };
+}
+
+/// Everything that decides a run.
+#[derive(Clone)]
+pub(crate) struct Case {
+    pub(crate) seed: u64,
+    /// The index of the model's initial state.
+    pub(crate) initial: usize,
+    /// The calls, ordered by their threads.
+    pub(crate) calls: Vec<Planned>,
+    /// The schedule to follow, or `None` for a random one.
+    pub(crate) record: Option<Deviations>,
+    pub(crate) patience: usize,
+    pub(crate) settings: Settings,
+}
+
+/// What has happened in a run.
+#[derive(Default)]
+pub(crate) struct Run {
+    pub(crate) events: Vec<Event>,
+    /// The indices of the events with which a call began while no other thread could move.
+    pub(crate) rests: Vec<usize>,
+    pub(crate) deviations: Deviations,
+    /// The panics that have ended a thread, unless another thread has joined that one.
+    pub(crate) panics: Vec<(Name, String)>,
+    pub(crate) has_read_clock: bool,
+    /// Whether the main thread has dropped the code, and ended.
+    pub(crate) has_ended: bool,
+    /// Whether a thread has not ended, and so keeps what it owns.
+    pub(crate) is_leaked: bool,
+    /// Whether threads could still move when the run's patience was spent.
+    pub(crate) was_busy: bool,
+    /// Whether a thread was still unwinding a panic at the end.
+    pub(crate) was_unwinding: bool,
+    /// The thread that has kept the processor without reaching a stand-in, if any.
+    pub(crate) stalled: Option<Name>,
+}

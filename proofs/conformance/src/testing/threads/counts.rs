@@ -1,0 +1,83 @@
+//! The counts of the cases that have passed, and the report of a test without a failure.
+
+use std::collections::BTreeSet;
+use std::fmt::Debug;
+
+use super::paths::Made;
+use crate::report::count;
+use crate::scheduler::{Object, Run, Wake, What};
+use crate::testing::Report;
+use crate::testing::kinds::Tally;
+use crate::testing::properties::Goals;
+
+#[derive(Default)]
+pub(super) struct Counts {
+    cases: u64,
+    calls: u64,
+    overlapping: u64,
+    blocked: u64,
+    pub(super) leaked: u64,
+    timed_out: u64,
+    kinds: Tally,
+    /// The nouns of the stand-ins that the code has used.
+    stand_ins: BTreeSet<&'static str>,
+    pub(super) goals: Goals,
+}
+
+impl Counts {
+    /// Counts a run with its history. `calls` are the model's calls.
+    pub(super) fn add<C: Debug, R>(&mut self, run: &Run, history: &[Made<'_, C, R>], calls: &[C]) {
+        self.cases += 1;
+        self.calls += history.len() as u64;
+        self.overlapping += u64::from(has_overlap(history));
+        self.blocked += u64::from(history.iter().any(|made| made.end.is_none()));
+        self.leaked += u64::from(run.is_leaked);
+        history.iter().for_each(|made| self.kinds.count_taken(made.call));
+        self.stand_ins.extend(run.has_read_clock.then_some("Instant"));
+
+        let mut has_timeout = false;
+        for (at, event) in run.events.iter().enumerate() {
+            match (&event.what, event.what.object()) {
+                (_, Some(Object::StandIn(it))) => _ = self.stand_ins.insert(it.noun),
+                (What::Spawns(_), _) => _ = self.stand_ins.insert("spawn"),
+                (What::Wakes(Wake::TimedOut), _) => has_timeout = true,
+                (What::Calls(call), _) if history.iter().all(|made| made.began != at) => {
+                    self.kinds.count_drawn(&calls[*call]);
+                }
+                _ => {}
+            }
+        }
+        self.timed_out += u64::from(has_timeout);
+    }
+
+    pub(super) fn conclude(&self, mut report: Report) -> Report {
+        report.steps = self.calls;
+        let [cases, blocked, timed_out] = [self.cases, self.blocked, self.timed_out].map(count);
+        report.notes.push(format!(
+            "of {cases} cases, {blocked} end with a blocked call, and {timed_out} have a timeout"
+        ));
+        report.notes.extend(self.kinds.list("calls"));
+        // This is not vacuous, because a shared model may have calls that the code lacks.
+        let skipped = self.kinds.untaken().map(|(kind, _)| format!("{kind} is always skipped"));
+        report.notes.extend(skipped);
+        let used = Vec::from_iter(self.stand_ins.iter().copied()).join(", ");
+        let used = if used.is_empty() { "none" } else { &used };
+        report
+            .notes
+            .push(format!("threads are preempted only at stand-ins; the code uses: {used}"));
+
+        let report = self.goals.conclude(report, Vec::new());
+        if self.overlapping > 0 {
+            return report;
+        }
+        report.vacuous(
+            "no two calls overlap in any case: import the code's locks, atomics and threads from \
+             `bisim_conformance::stand_ins`, and let at least two threads make calls",
+        )
+    }
+}
+
+/// Returns whether a call begins while another is in progress.
+fn has_overlap<C, R>(history: &[Made<'_, C, R>]) -> bool {
+    history.iter().any(|later| history.iter().any(|made| made.is_open_at(later.began)))
+}

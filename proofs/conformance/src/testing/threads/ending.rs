@@ -1,0 +1,115 @@
+//! The last lines of a report on threads: what the code has done, and what the model says.
+
+use std::fmt::Debug;
+
+use super::cases::Pool;
+use super::history::{Failure, Overtaking};
+use super::paths::Made;
+use crate::scheduler::{Event, Name, Run, What};
+use crate::testing::properties::violation_of;
+
+const TOO_COARSE: &str = "note: if the code is right and all its threads are stand-ins, the model \
+    may be too coarse. A call that has an effect while it waits, as in a fair queue, a barrier or \
+    a rendezvous, needs a `Label::Arrive` for its arrival, in `Test::threads_in_steps`";
+
+/// A run that has failed.
+pub(super) struct Ending<'a, S, C, R> {
+    pub(super) pool: &'a Pool<C>,
+    pub(super) run: &'a Run,
+    pub(super) history: &'a [Made<'a, C, R>],
+    pub(super) failure: &'a Failure<S, R>,
+    pub(super) overtaking: Option<Overtaking>,
+}
+
+impl<'a, S: Debug, C: Debug + PartialEq, R: Debug> Ending<'a, S, C, R> {
+    /// Returns the events up to the failure.
+    pub(super) fn events(&self) -> &'a [Event] {
+        let end = match self.failure {
+            Failure::Reply { call, .. } => self.history[*call].end.map(|(time, _)| time + 1),
+            _ => None,
+        };
+        &self.run.events[..end.unwrap_or(self.run.events.len())]
+    }
+
+    pub(super) fn lines(&self) -> Vec<String> {
+        let mut lines = vec![self.verdict()];
+        if let Some(Overtaking { earlier, later }) = self.overtaking {
+            lines.push(format!(
+                "{} has overtaken {}, which was already asleep when that call began. If the code \
+                 does not promise this order, label the arrival `Step`",
+                self.named(later),
+                self.named(earlier)
+            ));
+        } else if self.may_lack_a_step() {
+            lines.push(TOO_COARSE.to_owned());
+        }
+        lines
+    }
+
+    fn named(&self, call: usize) -> String {
+        format!("{:?} of thread {}", self.history[call].call, self.history[call].thread)
+    }
+
+    fn verdict(&self) -> String {
+        let Self { run, history, .. } = self;
+        let rest = if run.was_busy { "the threads loop without end" } else { "no thread can move" };
+        match self.failure {
+            Failure::Panic { thread: thread @ Name::Spawned(_), panic } => format!(
+                "{thread} {panic}\nno thread has joined it; if the code expects that panic, call \
+                 `Test::allow_caught_panics`"
+            ),
+            Failure::Panic { panic, .. } => format!("the code {panic}"),
+            Failure::Reply { call, allowed } => {
+                let reply =
+                    history[*call].end.map(|(_, reply)| format!("{reply:?}")).unwrap_or_default();
+                let allowed = allowed
+                    .iter()
+                    .map(|(reply, state)| format!("{reply:?} in the state {state:?}"));
+                let allowed = match allowed.collect::<Vec<_>>().join("\nor ") {
+                    none if none.is_empty() => "no reply yet: the call must wait".to_owned(),
+                    some => some,
+                };
+                format!("{} returns {reply}, but the model allows\n{allowed}", self.named(*call))
+            }
+            Failure::Blocked { state, call, reply } => {
+                let blocked = (0..history.len()).filter(|call| history[*call].end.is_none());
+                let blocked = Vec::from_iter(blocked.map(|call| self.named(call))).join(" and ");
+                let step = match (call.map(|call| self.named(call)), reply) {
+                    (Some(call), Some(reply)) => format!("lets {call} return {reply:?}"),
+                    (Some(call), None) => format!("has a step for {call}"),
+                    (None, _) => "has an internal step".to_owned(),
+                };
+                format!(
+                    "{rest}, so {blocked} will never return\n\
+                     but the model {step} in the state {state:?}"
+                )
+            }
+            Failure::Stuck if run.events.iter().any(|event| matches!(event.what, What::Drops)) => {
+                format!("{rest}, so a destructor will never return")
+            }
+            Failure::Stuck => {
+                format!("{rest}, so the constructor or a thread's set-up will never return")
+            }
+            Failure::Invariant { name, state } => {
+                format!("{} in the state {state:?}", violation_of(name))
+            }
+        }
+    }
+
+    /// Returns whether a call of one step may have had an effect while it waited. Either it still
+    /// waits when another call goes wrong, or it blocks by itself, with no wake-up to lose.
+    fn may_lack_a_step(&self) -> bool {
+        let Some(own) = self.failure.call().map(|call| &self.history[call]) else { return false };
+        let events = self.events();
+        let still_waits = |made: &Made<'_, C, R>| {
+            let Some(since) = events.get(made.began..) else { return false };
+            let waits = |it: &Event| it.thread == Name::Caller(made.thread) && it.what.is_wait();
+            made.end.is_none_or(|(end, _)| end >= events.len() && since.iter().any(waits))
+        };
+        let has_one_step = |made: &Made<'_, C, R>| !self.pool.has_steps(made.call);
+
+        let is_alone = self.history.iter().all(|it| it.end.is_none_or(|(end, _)| end < own.began));
+        let mut others = self.history.iter().filter(|other| other.thread != own.thread);
+        (is_alone && has_one_step(own)) || others.any(|it| has_one_step(it) && still_waits(it))
+    }
+}

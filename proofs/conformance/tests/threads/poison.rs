@@ -1,0 +1,86 @@
+//! Poison, and `thread::panicking`, in code that catches its panics.
+
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
+use bisim_conformance::Test;
+use bisim_conformance::Verdict::{Holds, Violated};
+use bisim_conformance::stand_ins::sync::{Mutex, PoisonError, RwLock};
+use bisim_conformance::stand_ins::thread;
+
+use super::{check, check_with};
+use crate::ends;
+
+/// Runs a callback that panics while the result of `lock` is held, and catches that panic.
+pub(super) fn fails_under<G>(lock: impl FnOnce() -> G) {
+    let result = catch_unwind(AssertUnwindSafe(|| {
+        let _guard = lock();
+        panic!("the callback has failed");
+    }));
+    assert!(result.is_err());
+}
+
+/// A guard that takes a lock while its thread unwinds, and so lets other threads run.
+struct Tidies<'a>(&'a Mutex<()>);
+
+impl Drop for Tidies<'_> {
+    fn drop(&mut self) {
+        drop(self.0.lock());
+    }
+}
+
+#[test]
+fn a_caught_panic_poisons_the_locks_that_its_thread_held_exclusively() {
+    let unwraps = check(|mutex: &Mutex<()>| {
+        drop(mutex.lock().unwrap());
+        fails_under(|| mutex.lock());
+    });
+    ends(&unwraps, Violated, "PoisonError");
+
+    let expects_poison = check(|(): &()| {
+        let lock = RwLock::new(());
+        fails_under(|| lock.read());
+        assert!(!lock.is_poisoned());
+        fails_under(|| lock.write());
+        assert!(lock.is_poisoned() && lock.read().is_err() && lock.try_write().is_err());
+        lock.clear_poison();
+        assert!(lock.into_inner().is_ok());
+    });
+    ends(&expects_poison, Holds, "calls");
+}
+
+#[test]
+fn the_panic_of_another_thread_poisons_nothing_and_is_not_ones_own() {
+    let report = check_with(Test::new().cases(1_000), |mutex: &Mutex<()>| {
+        let guard = mutex.lock().unwrap();
+        thread::yield_now();
+        assert!(!thread::panicking());
+        drop(guard);
+        fails_under(|| Tidies(mutex));
+    });
+    ends(&report, Holds, "calls");
+}
+
+#[test]
+fn a_panic_that_is_caught_under_a_lock_poisons_nothing_while_another_thread_unwinds() {
+    let report = check_with(Test::new().cases(1_000), |mutex: &Mutex<()>| {
+        let guard = mutex.lock().map_err(PoisonError::into_inner).expect("there is no poison");
+        thread::yield_now();
+        fails_under(|| ());
+        drop(guard);
+        fails_under(|| Tidies(mutex));
+    });
+    ends(&report, Holds, "calls");
+}
+
+#[test]
+fn a_thread_that_joins_itself_panics() {
+    let report = check(|(): &()| {
+        let (sender, receiver) = bisim_conformance::stand_ins::sync::mpsc::channel();
+        let worker = thread::spawn(move || {
+            let own: thread::JoinHandle<()> = receiver.recv().unwrap();
+            _ = own.join();
+        });
+        sender.send(worker).unwrap();
+    });
+    ends(&report, Violated, "a thread cannot join itself");
+}
