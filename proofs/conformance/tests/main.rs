@@ -2,6 +2,8 @@
 
 mod calls;
 mod choices;
+#[cfg(feature = "stand-ins")]
+mod futures;
 mod healing;
 mod leases;
 mod one_step;
@@ -21,6 +23,10 @@ mod vacuity;
 #[expect(unreachable_pub, reason = "a template is the root of a crate")]
 #[path = "../templates/data-structure/src/lib.rs"]
 mod data_structure_template;
+#[cfg(feature = "stand-ins")]
+#[expect(unreachable_pub, reason = "a template is the root of a crate")]
+#[path = "../templates/futures/src/lib.rs"]
+mod futures_template;
 #[expect(unreachable_pub, reason = "a template is the root of a crate")]
 #[path = "../templates/protocol/src/lib.rs"]
 mod protocol_template;

@@ -6,7 +6,7 @@
 use std::time::Duration;
 
 use super::claims::{Claim, Mode};
-use super::{Object, Wake, What, sleep, switch, tell, with};
+use super::{Object, Wake, What, sleep, switch, switch_if_task, tell, with};
 
 /// A thread's hold on a lock, which ends when this is dropped. Outside a check it is empty.
 #[derive(Default)]
@@ -101,6 +101,8 @@ impl Hold {
 
 impl Drop for Hold {
     fn drop(&mut self) {
-        self.release();
+        if self.release().is_some() {
+            switch_if_task();
+        }
     }
 }

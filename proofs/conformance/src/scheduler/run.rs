@@ -55,6 +55,10 @@ pub(crate) struct Run {
     /// The panics that have ended a thread, unless another thread has joined that one.
     pub(crate) panics: Vec<(Name, String)>,
     pub(crate) has_read_clock: bool,
+    /// Whether a caller awaits its calls.
+    pub(crate) has_tasks: bool,
+    /// The number of repeated polls since a call began or ended.
+    pub(crate) idle_polls: usize,
     /// Whether the main thread has dropped the code, and ended.
     pub(crate) has_ended: bool,
     /// Whether a thread has not ended, and so keeps what it owns.
@@ -65,4 +69,17 @@ pub(crate) struct Run {
     pub(crate) was_unwinding: bool,
     /// The thread that has kept the processor without reaching a stand-in, if any.
     pub(crate) stalled: Option<Name>,
+}
+
+impl Run {
+    /// Returns whether a future was pending.
+    pub(crate) fn has_pending_future(&self) -> bool {
+        self.events.iter().any(|event| event.what.is_pending())
+    }
+
+    /// Returns the noun for a caller. A task whose calls block, and are never pending, is a thread.
+    pub(crate) fn actor(&self) -> &'static str {
+        let blocks = || self.events.iter().any(|event| event.what.is_wait());
+        if self.has_pending_future() || (self.has_tasks && !blocks()) { "task" } else { "thread" }
+    }
 }

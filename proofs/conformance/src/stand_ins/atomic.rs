@@ -37,6 +37,7 @@ macro_rules! atomic {
                 scheduler::switch();
                 let value = self.0.load(order);
                 tell(What::Loads(self.1.object("atomic"), $shown(value)));
+                scheduler::switch_if_task();
                 value
             }
 

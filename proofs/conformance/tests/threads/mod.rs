@@ -19,7 +19,7 @@ use bisim_conformance::{Report, Test};
 use stateright::{Model, Property};
 
 /// A model with fixed actions, and a function for their effects.
-struct Rules<S, A> {
+pub(crate) struct Rules<S, A> {
     initial: Vec<S>,
     actions: Vec<A>,
     next: fn(&S, A) -> Option<S>,
@@ -27,7 +27,7 @@ struct Rules<S, A> {
 }
 
 impl<S, A> Rules<S, A> {
-    fn new(initial: Vec<S>, actions: Vec<A>, next: fn(&S, A) -> Option<S>) -> Self {
+    pub(crate) fn new(initial: Vec<S>, actions: Vec<A>, next: fn(&S, A) -> Option<S>) -> Self {
         Self { initial, actions, next, invariant: |_| true }
     }
 }
@@ -54,7 +54,7 @@ impl<S: Clone + Debug + Hash, A: Clone> Model for Rules<S, A> {
 }
 
 /// A model whose only call always returns, and which counts the calls.
-fn counter() -> Rules<u8, ()> {
+pub(crate) fn counter() -> Rules<u8, ()> {
     Rules::new(vec![0], vec![()], |count, ()| count.checked_add(1))
 }
 
@@ -68,12 +68,12 @@ fn check<I: Default + Send + Sync + 'static>(call: fn(&I)) -> Report {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
-enum Gate {
+pub(crate) enum Gate {
     Open,
     Wait,
 }
 
-fn gate_model() -> Rules<bool, Gate> {
+pub(crate) fn gate_model() -> Rules<bool, Gate> {
     Rules::new(vec![false], vec![Gate::Open, Gate::Wait], |is_open, call| {
         (*is_open || call == Gate::Open).then_some(true)
     })

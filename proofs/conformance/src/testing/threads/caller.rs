@@ -1,17 +1,30 @@
 //! The threads of a case: the main thread, which builds and drops the code, and its callers.
 
+use std::any::Any;
+use std::cell::RefCell;
 use std::fmt;
 use std::marker::PhantomData;
+use std::pin::pin;
+use std::rc::{Rc, Weak};
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 
-use crate::scheduler::{self, Name, Object, What, with};
+use crate::scheduler::{self, Name, Object, Task, What, with};
+
+/// What all callers of a test share.
+pub(super) struct Shared<C> {
+    /// The model's calls.
+    pub(super) calls: Arc<[C]>,
+    /// Whether a thread outside the check has woken a future, during its case or later.
+    pub(super) is_woken_from_outside: Arc<AtomicBool>,
+}
 
 /// One of the threads of [`Test::threads_in_steps`](crate::Test::threads_in_steps), with the calls
 /// that it must make.
-#[must_use = "call `make_calls`"]
+#[must_use = "call `make_calls` or `await_calls`"]
 pub struct Caller<'a, C, R> {
     thread: usize,
-    calls: &'a [C],
+    shared: &'a Shared<C>,
     reply: PhantomData<fn(R)>,
 }
 
@@ -28,15 +41,32 @@ impl<C, R: Send + 'static> Caller<'_, C, R> {
     /// This method returns only when all threads have finished their calls, because the model
     /// knows nothing of the guards that are dropped afterwards.
     pub fn make_calls(self, mut call: impl FnMut(&C) -> Option<R>) {
+        self.each_call(&mut |it| end_with(call(it)));
+    }
+
+    /// Makes async calls like [`make_calls`](Self::make_calls), and so turns this thread into a
+    /// task. Each future is polled and dropped as in [`Test::futures`](crate::Test::futures). If a
+    /// call has taken a step when it is dropped, it must end with a
+    /// [`Cancel`](super::Label::Cancel).
+    pub fn await_calls(self, mut call: impl AsyncFnMut(&C) -> Option<R>) {
+        let mut task = Task::new(Arc::clone(&self.shared.is_woken_from_outside));
+        self.each_call(&mut |it| {
+            let mut end = What::Cancels;
+            scheduler::ending_at_panic(|| {
+                task.drive(pin!(async { end = end_with(call(it).await) }))
+            });
+            end
+        });
+    }
+
+    /// Passes each call to `call`, which returns the event that ends it.
+    fn each_call(self, call: &mut dyn FnMut(&C) -> What) {
         while let Some(index) = with(|world| world.next_call()).flatten() {
             // Without this switch, each call would begin when the previous one returns.
             scheduler::switch();
             with(|world| world.tell(What::Calls(index), None));
-            let reply = call(&self.calls[index]);
-            with(|world| match reply {
-                Some(reply) => world.tell(What::Returns(Box::new(reply)), None),
-                None => world.tell(What::Skips, None),
-            });
+            let end = call(&self.shared.calls[index]);
+            with(|world| world.tell(end, None));
         }
         finish(self.thread);
         while with(|world| world.callers.is_empty()) == Some(false) {
@@ -51,6 +81,10 @@ impl<C, R> fmt::Debug for Caller<'_, C, R> {
     }
 }
 
+fn end_with<R: Send + 'static>(reply: Option<R>) -> What {
+    reply.map_or(What::Skips, |reply| What::Returns(Box::new(reply)))
+}
+
 /// Records that `thread` makes no further call. The last thread closes the history.
 fn finish(thread: usize) {
     with(|world| {
@@ -62,8 +96,14 @@ fn finish(thread: usize) {
     });
 }
 
-/// The body of the main thread, which takes the model's calls.
-pub(super) type Main<C> = Box<dyn Fn(&Arc<[C]>) + Send + Sync>;
+thread_local! {
+    /// The code of the running case. All its threads are coroutines on one thread of the operating
+    /// system, so they can share it here, and it need not be `Send` or `Sync`.
+    static CODE: RefCell<Option<Weak<dyn Any>>> = const { RefCell::new(None) };
+}
+
+/// The body of the main thread.
+pub(super) type Main<C> = Box<dyn Fn(&Arc<Shared<C>>) + Send + Sync>;
 
 /// Returns the body of the main thread, which builds the code with `new`, runs `body` on each
 /// caller, and then drops the code.
@@ -74,23 +114,26 @@ pub(super) fn main<S, I, C, R>(
 ) -> Main<C>
 where
     S: Send + Sync + 'static,
-    I: Send + Sync + 'static,
+    I: 'static,
     C: Send + Sync + 'static,
 {
     let body = Arc::new(body);
-    Box::new(move |calls| {
+    Box::new(move |shared| {
         let Some((initial, threads)) = with(|world| (world.case.initial, world.callers.clone()))
         else {
             return;
         };
-        let code = Arc::new(new(&initial_states[initial]));
+        let code: Rc<dyn Any> = Rc::new(new(&initial_states[initial]));
+        CODE.set(Some(Rc::downgrade(&code)));
         if threads.is_empty() {
             with(|world| world.tell(What::Drops, None));
         }
         for &thread in &threads {
-            let (code, calls, body) = (Arc::clone(&code), Arc::clone(calls), Arc::clone(&body));
+            let (shared, body) = (Arc::clone(shared), Arc::clone(&body));
             scheduler::spawn(Name::Caller(thread), move || {
-                body(&code, Caller { thread, calls: &calls, reply: PhantomData });
+                let code = CODE.with_borrow(|it| it.as_ref()?.upgrade()?.downcast::<I>().ok());
+                let code = code.expect("the main thread keeps the code");
+                body(&code, Caller { thread, shared: &shared, reply: PhantomData });
                 finish(thread);
             });
         }

@@ -18,6 +18,10 @@ pub(super) struct Counts {
     blocked: u64,
     pub(super) leaked: u64,
     timed_out: u64,
+    has_tasks: bool,
+    /// The cases in which a call waits, and those in which a future is dropped.
+    waiting: u64,
+    dropped: u64,
     kinds: Tally,
     /// The nouns of the stand-ins that the code has used.
     stand_ins: BTreeSet<&'static str>,
@@ -32,6 +36,9 @@ impl Counts {
         self.overlapping += u64::from(has_overlap(history));
         self.blocked += u64::from(history.iter().any(|made| made.end.is_none()));
         self.leaked += u64::from(run.is_leaked);
+        self.has_tasks |= run.has_tasks;
+        self.waiting += u64::from(run.was_busy || run.events.iter().any(|it| it.what.is_wait()));
+        self.dropped += u64::from(history.iter().any(|made| made.is_dropped));
         history.iter().for_each(|made| self.kinds.count_taken(made.call));
         self.stand_ins.extend(run.has_read_clock.then_some("Instant"));
 
@@ -53,22 +60,32 @@ impl Counts {
     pub(super) fn conclude(&self, mut report: Report) -> Report {
         report.steps = self.calls;
         let [cases, blocked, timed_out] = [self.cases, self.blocked, self.timed_out].map(count);
-        report.notes.push(format!(
-            "of {cases} cases, {blocked} end with a blocked call, and {timed_out} have a timeout"
-        ));
+        let ends = format!("of {cases} cases, {blocked} end with a blocked call");
+        report.notes.push(match (self.has_tasks, self.waiting) {
+            (false, _) => format!("{ends}, and {timed_out} have a timeout"),
+            (true, 0) => format!("no call ever waits in {cases} cases, so no wake-up is checked"),
+            (true, _) => format!("{ends}, and {} drop a pending future", count(self.dropped)),
+        });
         report.notes.extend(self.kinds.list("calls"));
         // This is not vacuous, because a shared model may have calls that the code lacks.
         let skipped = self.kinds.untaken().map(|(kind, _)| format!("{kind} is always skipped"));
         report.notes.extend(skipped);
         let used = Vec::from_iter(self.stand_ins.iter().copied()).join(", ");
         let used = if used.is_empty() { "none" } else { &used };
+        let preempted = if self.has_tasks { "a poll is" } else { "threads are" };
         report
             .notes
-            .push(format!("threads are preempted only at stand-ins; the code uses: {used}"));
+            .push(format!("{preempted} preempted only at stand-ins; the code uses: {used}"));
 
         let report = self.goals.conclude(report, Vec::new());
         if self.overlapping > 0 {
             return report;
+        }
+        if self.has_tasks && self.waiting == 0 {
+            return report.vacuous(
+                "no call ever waits, and no two overlap: add a call that waits, or import the \
+                 code's locks and atomics from `bisim_conformance::stand_ins`",
+            );
         }
         report.vacuous(
             "no two calls overlap in any case: import the code's locks, atomics and threads from \

@@ -25,7 +25,9 @@ impl<'a, S: Debug, C: Debug + PartialEq, R: Debug> Ending<'a, S, C, R> {
     /// Returns the events up to the failure.
     pub(super) fn events(&self) -> &'a [Event] {
         let end = match self.failure {
-            Failure::Reply { call, .. } => self.history[*call].end.map(|(time, _)| time + 1),
+            Failure::Reply { call, .. } | Failure::Dropped { call } => {
+                self.history[*call].end.map(|(time, _)| time + 1)
+            }
             _ => None,
         };
         &self.run.events[..end.unwrap_or(self.run.events.len())]
@@ -33,26 +35,49 @@ impl<'a, S: Debug, C: Debug + PartialEq, R: Debug> Ending<'a, S, C, R> {
 
     pub(super) fn lines(&self) -> Vec<String> {
         let mut lines = vec![self.verdict()];
-        if let Some(Overtaking { earlier, later }) = self.overtaking {
-            lines.push(format!(
-                "{} has overtaken {}, which was already asleep when that call began. If the code \
-                 does not promise this order, label the arrival `Step`",
-                self.named(later),
-                self.named(earlier)
-            ));
+        if let Some(overtaking) = self.overtaken() {
+            lines.push(
+                overtaking + ". If the code does not promise this order, label the arrival `Step`",
+            );
         } else if self.may_lack_a_step() {
             lines.push(TOO_COARSE.to_owned());
         }
         lines
     }
 
-    fn named(&self, call: usize) -> String {
-        format!("{:?} of thread {}", self.history[call].call, self.history[call].thread)
+    /// Returns a call with its caller, as the subject of a sentence.
+    pub(super) fn named(&self, call: usize) -> String {
+        let Made { call, thread, .. } = self.history[call];
+        format!("{call:?} of {} {thread}", self.run.actor())
+    }
+
+    /// Returns the sentence on a run in which `call` is not served in its turn.
+    pub(super) fn out_of_order(&self, call: usize) -> String {
+        let unknown = || format!("{} is not served in the order of its arrival", self.named(call));
+        self.overtaken().unwrap_or_else(unknown)
+    }
+
+    fn overtaken(&self) -> Option<String> {
+        let Overtaking { earlier, later } = self.overtaking?;
+        let (earlier, later) = (self.named(earlier), self.named(later));
+        Some(format!(
+            "{later} has overtaken {earlier}, which was already asleep when that call began"
+        ))
+    }
+
+    fn blocked(&self) -> String {
+        let blocked = (0..self.history.len()).filter(|call| self.history[*call].end.is_none());
+        Vec::from_iter(blocked.map(|call| self.named(call))).join(" and ")
     }
 
     fn verdict(&self) -> String {
         let Self { run, history, .. } = self;
-        let rest = if run.was_busy { "the threads loop without end" } else { "no thread can move" };
+        let actor = run.actor();
+        let rest = if run.was_busy {
+            format!("the {actor}s loop without end")
+        } else {
+            format!("no {actor} can move")
+        };
         match self.failure {
             Failure::Panic { thread: thread @ Name::Spawned(_), panic } => format!(
                 "{thread} {panic}\nno thread has joined it; if the code expects that panic, call \
@@ -60,8 +85,7 @@ impl<'a, S: Debug, C: Debug + PartialEq, R: Debug> Ending<'a, S, C, R> {
             ),
             Failure::Panic { panic, .. } => format!("the code {panic}"),
             Failure::Reply { call, allowed } => {
-                let reply =
-                    history[*call].end.map(|(_, reply)| format!("{reply:?}")).unwrap_or_default();
+                let reply = history[*call].reply().map(|it| format!("{it:?}")).unwrap_or_default();
                 let allowed = allowed
                     .iter()
                     .map(|(reply, state)| format!("{reply:?} in the state {state:?}"));
@@ -71,9 +95,18 @@ impl<'a, S: Debug, C: Debug + PartialEq, R: Debug> Ending<'a, S, C, R> {
                 };
                 format!("{} returns {reply}, but the model allows\n{allowed}", self.named(*call))
             }
+            Failure::Dropped { call } => format!(
+                "{} has had an effect, although its future is dropped. If it may, give the model a \
+                 step with the label `Cancel`",
+                self.named(*call)
+            ),
+            Failure::Spins => format!(
+                "if the code polls by design, call `Test::allow_polling`\nwhile {} must wait, a \
+                 future is woken and polled without end, which keeps a core busy",
+                self.blocked()
+            ),
             Failure::Blocked { state, call, reply } => {
-                let blocked = (0..history.len()).filter(|call| history[*call].end.is_none());
-                let blocked = Vec::from_iter(blocked.map(|call| self.named(call))).join(" and ");
+                let blocked = self.blocked();
                 let step = match (call.map(|call| self.named(call)), reply) {
                     (Some(call), Some(reply)) => format!("lets {call} return {reply:?}"),
                     (Some(call), None) => format!("has a step for {call}"),
@@ -99,7 +132,8 @@ impl<'a, S: Debug, C: Debug + PartialEq, R: Debug> Ending<'a, S, C, R> {
     /// Returns whether a call of one step may have had an effect while it waited. Either it still
     /// waits when another call goes wrong, or it blocks by itself, with no wake-up to lose.
     fn may_lack_a_step(&self) -> bool {
-        let Some(own) = self.failure.call().map(|call| &self.history[call]) else { return false };
+        let own = self.failure.call().map(|call| &self.history[call]);
+        let Some(own) = own.filter(|own| !own.is_dropped) else { return false };
         let events = self.events();
         let still_waits = |made: &Made<'_, C, R>| {
             let Some(since) = events.get(made.began..) else { return false };

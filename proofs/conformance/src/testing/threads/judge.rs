@@ -11,6 +11,7 @@ use super::counts::Counts;
 use super::history::{Failure, history};
 use super::paths::{Made, Steps, TooLarge};
 use crate::scheduler::{Case, Name, PATIENCE, Run, run_some};
+use crate::testing::Test;
 use crate::testing::properties::{Goals, Owner};
 
 /// The patience that confirms a failure of a run whose threads could still move.
@@ -40,7 +41,7 @@ pub(super) struct Judge<'a, M: Model, C, R> {
     pub(super) steps: Steps<'a, M::State, C, R>,
     /// The body of each case's main thread.
     pub(super) main: Arc<dyn Fn() + Send + Sync>,
-    pub(super) allows_caught_panics: bool,
+    pub(super) test: &'a Test,
 }
 
 impl<M, C, R> Judge<'_, M, C, R>
@@ -84,7 +85,8 @@ where
             counts.add(&run, &history, self.calls);
             return Ok(());
         };
-        if !run.was_busy || case.patience > PATIENCE || matches!(failure, Failure::Reply { .. }) {
+        let is_final = matches!(failure, Failure::Reply { .. } | Failure::Dropped { .. });
+        if is_final || !run.was_busy || case.patience > PATIENCE {
             let record = Some(run.deviations.clone());
             let case = Case { record, patience: PATIENCE, ..case };
             return Err(Stop::Failed(Box::new(Failed { case, run, failure })));
@@ -103,7 +105,8 @@ where
         history: &[Made<'_, C, R>],
         goals: &mut Goals,
     ) -> Result<Option<Failure<M::State, R>>, TooLarge> {
-        let is_allowed = |thread| self.allows_caught_panics && matches!(thread, Name::Spawned(_));
+        let is_allowed =
+            |thread| self.test.allows_caught_panics && matches!(thread, Name::Spawned(_));
         if let Some((thread, panic)) = run.panics.iter().find(|(thread, _)| !is_allowed(*thread)) {
             return Ok(Some(Failure::Panic { thread: *thread, panic: panic.clone() }));
         }
@@ -119,6 +122,10 @@ where
             }
         }
 
+        // A few polls without progress are the scheduler's own.
+        if run.was_busy && run.idle_polls > case.patience / 100 && !self.test.allows_polling {
+            return Ok(Some(Failure::Spins));
+        }
         let is_stuck = !run.has_ended && history.iter().all(|made| made.end.is_some());
         Ok(is_stuck.then_some(Failure::Stuck))
     }

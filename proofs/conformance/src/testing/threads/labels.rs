@@ -22,6 +22,10 @@ pub enum Label<C, R> {
     Arrive(usize, C),
     /// The last step of the thread's call, with its reply.
     Return(usize, C, R),
+    /// A last step that the call may take, but need not: it may also stay blocked.
+    MayReturn(usize, C, R),
+    /// The last step of a call whose future is dropped. One that has taken no step needs none.
+    Cancel(usize, C),
     /// A step that belongs to no call, such as that of a pool's worker. It may happen at any time,
     /// and must happen before a call stays blocked.
     Internal,
@@ -34,6 +38,8 @@ impl<C, R> Label<C, R> {
             Self::Step(thread, call) => (Some((thread, call)), Kind::Step),
             Self::Arrive(thread, call) => (Some((thread, call)), Kind::Arrive),
             Self::Return(thread, call, reply) => (Some((thread, call)), Kind::Return(reply)),
+            Self::MayReturn(thread, call, reply) => (Some((thread, call)), Kind::MayReturn(reply)),
+            Self::Cancel(thread, call) => (Some((thread, call)), Kind::Cancel),
             Self::Internal => (None, Kind::Step),
         }
     }

@@ -6,70 +6,94 @@ use std::mem::discriminant;
 
 use serde_json::Value as Json;
 
+use super::terms::{Terms, listed};
 use crate::report::{Trace, counted};
-use crate::scheduler::{Event, Line, Object, StandIn, Value, Wake, What};
+use crate::scheduler::{Event, Line, Name, Object, StandIn, Value, Wake, What};
 use crate::testing::Report;
 use crate::testing::adapter::shown;
 
 /// The number of times that a report shows one step of a loop between two calls or returns.
 const REPEATS: usize = 2;
 
-/// Adds the `events` of a run to its report. `calls` are the model's calls.
-pub(super) fn with_steps<S: Debug, C: Debug, R: Debug + 'static>(
-    mut report: Report,
-    initial: &S,
-    calls: &[C],
-    events: &[Event],
-) -> Report {
-    let first = format!("the main thread builds the code for {initial:?}");
-    let mut narrator = Narrator { calls, sentences: vec![first], objects: Vec::new() };
-    let mut before = None;
-    for (event, hidden) in essential(events) {
-        narrator.add::<R>(before, event);
-        before = Some(event).filter(|_| hidden == 0);
-        if hidden > 0 {
-            let steps = counted(hidden, "further step");
-            narrator.sentences.push(format!("... {steps} of loops"));
-        }
-    }
-
-    report.notes = narrator.origins();
-    let steps = narrator.sentences.into_iter().map(|sentence| (sentence.into(), None, Json::Null));
-    report.trace = Some(Trace::new(Vec::new(), shown(initial), steps.collect()));
-    report.is_described = true;
-    report
-}
-
-struct Narrator<'a, C> {
+/// The writer of a run's sentences.
+pub(super) struct Narrator<'a, S, C, R> {
+    terms: &'a dyn Terms<S, C, R>,
+    /// The model's calls.
     calls: &'a [C],
-    sentences: Vec<String>,
+    /// The noun for a caller.
+    actor: &'static str,
+    /// The clauses of each sentence. Only the first has a subject.
+    sentences: Vec<Vec<String>>,
+    /// Whether the last sentence has an event with a line.
+    has_line: bool,
     /// The stand-ins that the sentences have named, each with the line of its first use.
     objects: Vec<(StandIn, Option<Line>)>,
 }
 
-impl<C: Debug> Narrator<'_, C> {
-    /// Describes `event`, which directly follows `before`.
-    fn add<R: Debug + 'static>(&mut self, before: Option<&Event>, event: &Event) {
+impl<'a, S: Debug, C, R: 'static> Narrator<'a, S, C, R> {
+    pub(super) fn new(terms: &'a dyn Terms<S, C, R>, calls: &'a [C], actor: &'static str) -> Self {
+        Self { terms, calls, actor, sentences: Vec::new(), has_line: false, objects: Vec::new() }
+    }
+
+    /// Adds the `events` of a run from the state `initial` to its report.
+    pub(super) fn narrate(mut self, mut report: Report, initial: &S, events: &[Event]) -> Report {
+        self.sentences.push(vec![self.terms.start(initial, self.actor)]);
+        let mut before = None;
+        for (event, hidden) in essential(events) {
+            self.add(before.filter(|it: &&Event| it.thread == event.thread), event);
+            before = Some(event).filter(|_| hidden == 0);
+            if hidden > 0 {
+                let steps = counted(hidden, "further step");
+                self.sentences.push(vec![format!("... {steps} of loops")]);
+            }
+        }
+
+        report.notes = self.origins();
+        let steps = self.sentences.into_iter().map(|mut clauses| {
+            let last = clauses.pop().unwrap_or_default();
+            let and = if clauses.is_empty() { "" } else { ", and " };
+            (format!("{}{and}{last}", clauses.join(", ")).into(), None, Json::Null)
+        });
+        report.trace = Some(Trace::new(Vec::new(), shown(initial), steps.collect()));
+        report.is_described = true;
+        report
+    }
+
+    /// Describes `event`. `before` is the event just before it, if that is of the same thread.
+    fn add(&mut self, before: Option<&Event>, event: &Event) {
         let Event { thread, what, line, .. } = event;
         if let Some(Object::StandIn(object)) = what.object()
             && self.objects.iter().all(|(known, _)| *known != object)
         {
             self.objects.push((object, *line));
         }
-
-        let place = line.filter(is_users).map(|line| format!(" ({}:{})", line.file(), line.line()));
-        let phrase = self.phrase::<R>(what) + &place.unwrap_or_default();
-        let before = before.filter(|it| it.thread == *thread);
-        // Most calls begin by locking, and so does each return from a condition variable.
-        match (before.map(|it| &it.what), what, self.sentences.last_mut()) {
-            (Some(What::Calls(_)), What::Locks(..), Some(last)) => {
-                last.push_str(&format!(", and {phrase}"));
-            }
-            (Some(What::Wakes(_)), What::Locks(..), _)
-                if before.map(|it| it.line) == Some(*line) => {}
-            (_, What::Drops, _) => self.sentences.push(phrase),
-            _ => self.sentences.push(format!("{thread} {phrase}")),
+        // Each return from a condition variable begins by locking.
+        let relocks = |it: &Event| matches!((&it.what, what), (What::Wakes(_), What::Locks(..)));
+        if before.is_some_and(|it| relocks(it) && it.line == *line) {
+            return;
         }
+
+        let Some(phrase) = self.phrase(*thread, what) else { return };
+        let place = line.filter(is_users).map(|line| format!(" ({}:{})", line.file(), line.line()));
+        let joins = before.is_some_and(|before| self.joins(before, event));
+        self.has_line = line.is_some() || (joins && self.has_line);
+        let phrase = phrase + &place.unwrap_or_default();
+        match self.sentences.last_mut() {
+            Some(last) if joins => last.push(phrase),
+            _ if matches!(what, What::Drops) => self.sentences.push(vec![phrase]),
+            _ => self.sentences.push(vec![format!("{} {phrase}", thread.among(self.actor))]),
+        }
+    }
+
+    /// Returns whether `event` continues the sentence of its thread's event just `before` it.
+    fn joins(&self, before: &Event, event: &Event) -> bool {
+        if self.actor != "task" || !matches!(event.thread, Name::Caller(_)) {
+            // Most calls begin by locking.
+            return matches!((&before.what, &event.what), (What::Calls(_), What::Locks(..)));
+        }
+        // A poll or a drop is one sentence, as long as that cites at most one line.
+        let has_ended = before.what.is_progress() && !matches!(before.what, What::Calls(_));
+        !has_ended && !before.what.is_pending() && !(self.has_line && event.line.is_some())
     }
 
     /// Returns a line for each stand-in that the sentences have named, with its place in the code.
@@ -95,22 +119,26 @@ impl<C: Debug> Narrator<'_, C> {
     fn name(&self, object: Object) -> String {
         let object = match object {
             Object::StandIn(object) => object,
-            Object::Thread(thread) => return thread.to_string(),
-            Object::Time | Object::History => unreachable!("no event names these"),
+            Object::Thread(thread) => return thread.among(self.actor),
+            Object::Waker(_) | Object::Time | Object::History => {
+                unreachable!("no event names these")
+            }
         };
         let earlier = self.objects.iter().take_while(|(other, _)| *other != object);
         let alike = earlier.filter(|(other, _)| other.noun == object.noun);
         format!("{} {}", object.noun, alike.count() + 1)
     }
 
-    /// Returns the predicate of an event's sentence.
-    fn phrase<R: Debug + 'static>(&self, what: &What) -> String {
-        match what {
-            What::Calls(call) => format!("calls {:?}", self.calls[*call]),
-            What::Returns(reply) => match reply.downcast_ref::<R>() {
-                Some(reply) => format!("returns {reply:?}"),
-                None => "returns".to_owned(),
-            },
+    /// Returns the predicate of an event of `thread`, unless nothing needs to be said.
+    fn phrase(&self, thread: Name, what: &What) -> Option<String> {
+        let among = |name: &Name| name.among(self.actor);
+        Some(match what {
+            What::Calls(call) => {
+                let Name::Caller(thread) = thread else { return None };
+                self.terms.call(thread, &self.calls[*call])
+            }
+            What::Returns(reply) => self.terms.reply(reply.downcast_ref()?)?,
+            What::Cancels => return None,
             What::Skips => "skips its call".to_owned(),
             What::Drops => {
                 "all calls have returned, so the guards and the code are dropped".to_owned()
@@ -124,11 +152,15 @@ impl<C: Debug> Narrator<'_, C> {
             What::Wakes(Wake::Notified) => "wakes".to_owned(),
             What::Wakes(Wake::TimedOut) => "wakes because its timeout has expired".to_owned(),
             What::Wakes(Wake::Spurious) => "wakes spuriously, without a notification".to_owned(),
+            What::Notifies(object, woken) if woken.is_empty() => {
+                format!("notifies {}, which wakes nobody", self.name(*object))
+            }
             What::Notifies(object, woken) => {
-                let woken: Vec<_> = woken.iter().map(ToString::to_string).collect();
-                let woken =
-                    if woken.is_empty() { "nobody".to_owned() } else { woken.join(" and ") };
-                format!("notifies {}, which wakes {woken}", self.name(*object))
+                format!(
+                    "notifies {}, which wakes {}",
+                    self.name(*object),
+                    listed(woken.iter().map(among))
+                )
             }
             What::Loads(object, value) => {
                 format!("loads {} from {}", shown_value(*value), self.name(*object))
@@ -137,17 +169,43 @@ impl<C: Debug> Narrator<'_, C> {
                 format!("leaves {} at {}", self.name(*object), shown_value(*old))
             }
             What::Writes(object, old, new) => {
-                format!(
-                    "changes {} from {} to {}",
-                    self.name(*object),
-                    shown_value(*old),
-                    shown_value(*new)
-                )
+                let (old, new) = (shown_value(*old), shown_value(*new));
+                format!("changes {} from {old} to {new}", self.name(*object))
             }
             What::SeesJump(time) => format!("reads the clock, which has advanced by {time:?}"),
             What::Panics => "panics".to_owned(),
-        }
+            What::WakesAll(woken) => {
+                let own_or =
+                    |name: &Name| if *name == thread { "itself".to_owned() } else { among(name) };
+                format!("wakes {}", listed(woken.iter().map(own_or)))
+            }
+            What::WakesOld(owner) => {
+                let owner = owner.as_ref().map_or("several tasks".to_owned(), among);
+                format!("wakes an old waker of {owner}, which wakes nobody")
+            }
+            polling => polling_phrase(polling)?.to_owned(),
+        })
     }
+}
+
+/// Returns the predicate of an event by which the check treats a future as an executor may.
+fn polling_phrase(what: &What) -> Option<&'static str> {
+    Some(match what {
+        What::Suspends => "waits",
+        What::Yields => "yields",
+        What::Polls { is_woken: true } => "is polled again",
+        What::Polls { is_woken: false } => "is polled without a wake-up (as under `select!`)",
+        What::ChangesWaker { is_shared: true } => {
+            "shares its waker (as the futures of a `join!` do)"
+        }
+        What::ChangesWaker { .. } => "has a new waker (as after a move to another task)",
+        What::Abandons { is_woken: true } => {
+            "drops its woken future (as when it loses a `select!`)"
+        }
+        What::Abandons { .. } => "drops its pending future (as on a timeout)",
+        What::Keeps => "keeps its finished future (as a pinned one is kept)",
+        _ => return None,
+    })
 }
 
 /// Returns whether `line` is in the code under test. std calls a stand-in too, as in
@@ -163,11 +221,17 @@ fn is_users(line: &Line) -> bool {
 fn essential(events: &[Event]) -> Vec<(&Event, usize)> {
     let (mut kept, mut repeats) = (Vec::<(&Event, usize)>::new(), HashMap::new());
     for event in events {
-        if event.line.is_none() {
+        if event.what.is_progress() {
             repeats.clear();
         }
-        let count =
-            repeats.entry((event.thread, event.line, discriminant(&event.what))).or_insert(0);
+        // A loop that spawns or wakes several threads is no repetition.
+        let others = match &event.what {
+            What::Spawns(thread) => std::slice::from_ref(thread),
+            What::WakesAll(threads) => threads,
+            _ => &[],
+        };
+        let key = (event.thread, event.line, discriminant(&event.what), others);
+        let count = repeats.entry(key).or_insert(0);
         *count += 1;
 
         let last = kept.iter().rposition(|(other, _)| other.thread == event.thread);
@@ -175,7 +239,7 @@ fn essential(events: &[Event]) -> Vec<(&Event, usize)> {
             (What::Skips, Some(last)) if matches!(kept[last].0.what, What::Calls(_)) => {
                 kept.remove(last).1
             }
-            (what, _) if *count > REPEATS && !matches!(what, What::Spawns(_)) => 1,
+            _ if *count > REPEATS => 1,
             _ => {
                 kept.push((event, 0));
                 0

@@ -1,0 +1,176 @@
+//! `Test::channel`: each promise, each setting, and the sentences of their reports.
+
+use std::collections::VecDeque;
+use std::time::Duration;
+
+use bisim_conformance::Test;
+use bisim_conformance::Verdict::{Holds, Vacuous};
+use bisim_conformance::ready::Channel;
+use bisim_conformance::stand_ins::sync::{Mutex, mpsc as blocking};
+use tokio::sync::Semaphore;
+use tokio::sync::mpsc::{self, Receiver, Sender};
+
+use super::{breaks, few_cases, with_first_waker, work};
+use crate::{ends, with_own_seeds};
+
+type Tokio = Channel<Sender<u8>, Receiver<u8>>;
+
+fn sending(new: fn(usize) -> (Sender<u8>, Receiver<u8>)) -> Tokio {
+    Channel::mpsc(new).send(async |tx, value| tx.send(value).await.is_ok())
+}
+
+fn plain(new: fn(usize) -> (Sender<u8>, Receiver<u8>)) -> Tokio {
+    sending(new).recv(async |rx| rx.recv().await)
+}
+
+#[test]
+fn a_channel_with_every_promise_holds() {
+    let channel = plain(mpsc::channel)
+        .try_send(|tx, value| tx.try_send(value).is_ok())
+        .try_recv(|rx| rx.try_recv().ok());
+    let report = Test::new().cases(4_000).channel(channel.first_come().cancel_safe_send());
+    ends(&report, Holds, "drop a pending future");
+    assert!(!report.to_string().contains(" 0 "), "{report}");
+}
+
+#[test]
+fn blocking_channels_of_any_capacity_hold() {
+    let channel = Channel::mpsc(blocking::sync_channel)
+        .send(async |tx, value| tx.send(value).is_ok())
+        .recv(async |rx| rx.recv().ok())
+        .try_recv(|rx| rx.recv_timeout(Duration::from_secs(1)).ok());
+    ends(&few_cases().channel(channel.capacities([0, 2, usize::MAX])), Holds, "uses: channel");
+}
+
+#[test]
+fn a_stale_waker_is_found_and_its_seed_repeats_the_report() {
+    let stale = || sending(mpsc::channel).recv(async |rx| with_first_waker(rx.recv()).await);
+    with_own_seeds(|| {
+        let report = Test::new().channel(stale());
+        breaks(&report, "wakes an old waker of task 3", "recv() of task 3 waits for ever");
+        let again = Test::new().seed(report.seed().unwrap()).cases(1).channel(stale());
+        assert_eq!(again.to_string(), report.to_string());
+    });
+}
+
+#[test]
+fn a_dropped_receive_may_lose_a_value_only_on_request() {
+    let lossy = || sending(mpsc::channel).recv(async |rx| (rx.recv().await, work().await).0);
+    let report = Test::new().channel(lossy().keep_ends());
+    breaks(&report, "call `may_lose_values`", "nobody has received");
+    ends(&few_cases().channel(lossy().may_lose_values()), Holds, "calls");
+}
+
+#[test]
+fn a_dropped_send_may_send_unless_it_promises_otherwise() {
+    let slow = || {
+        Channel::mpsc(mpsc::channel)
+            .send(async |tx, value| (tx.send(value).await.is_ok(), work().await).0)
+            .recv(async |rx| rx.recv().await)
+    };
+    ends(&few_cases().channel(slow()), Holds, "calls");
+    let report = Test::new().channel(slow().cancel_safe_send());
+    breaks(&report, "without `cancel_safe_send`", "although its future was dropped");
+}
+
+#[test]
+fn the_capacity_is_checked_only_on_request() {
+    let (larger, smaller) = (|| plain(|it| mpsc::channel(it + 1)), || plain(|_| mpsc::channel(1)));
+    ends(&few_cases().channel(larger()), Holds, "calls");
+    ends(&few_cases().channel(smaller()), Holds, "calls");
+    let hint = "without `exact_capacity`";
+    breaks(&Test::new().channel(larger().exact_capacity()), hint, "than its capacity of 1");
+    breaks(&Test::new().channel(smaller().exact_capacity()), hint, "has room for its value");
+}
+
+#[test]
+fn room_that_is_lost_with_a_dropped_send_is_not_called_a_delivery() {
+    let leaks_its_place = async |tx: &mut Sender<u8>, value| {
+        let Ok(place) = tx.reserve().await.map(std::mem::ManuallyDrop::new) else { return false };
+        work().await;
+        std::mem::ManuallyDrop::into_inner(place).send(value);
+        true
+    };
+    let channel =
+        Channel::mpsc(mpsc::channel).send(leaks_its_place).try_recv(|rx| rx.try_recv().ok());
+    let report = Test::new().channel(channel.exact_capacity().cancel_safe_send().keep_ends());
+    breaks(&report, "drops its woken future", "has room for its value");
+}
+
+#[test]
+fn a_send_that_queues_anew_at_each_poll_breaks_only_the_order_of_arrival() {
+    let requeues = || {
+        let send = async |tx: &mut Sender<u8>, value| {
+            let mut send = None;
+            std::future::poll_fn(|context| {
+                send = None;
+                send.insert(Box::pin(tx.send(value))).as_mut().poll(context).map(|it| it.is_ok())
+            })
+            .await
+        };
+        Channel::mpsc(mpsc::channel).send(send).recv(async |rx| rx.recv().await)
+    };
+    // Two woken sends would pass one place back and forth.
+    let test = Test::new().allow_polling();
+    breaks(&test.channel(requeues().first_come()), "without `first_come`", "send(");
+}
+
+#[test]
+fn a_channel_must_notice_its_dropped_ends_unless_they_are_kept() {
+    let deaf = || {
+        plain(|capacity| {
+            let (sender, receiver) = mpsc::channel(capacity);
+            std::mem::forget(sender.clone());
+            (sender, receiver)
+        })
+    };
+    breaks(&Test::new().channel(deaf()), "call `keep_ends`", "although every sender is dropped");
+    ends(&few_cases().channel(deaf().keep_ends()), Holds, "calls");
+}
+
+/// An unbounded queue, whose semaphore counts the values.
+struct Queue(Mutex<VecDeque<u8>>, Semaphore);
+
+fn queue(
+    take: fn(&mut VecDeque<u8>) -> Option<u8>,
+) -> Channel<std::rc::Rc<Queue>, std::rc::Rc<Queue>> {
+    Channel::shared(|_| Queue(Mutex::default(), Semaphore::new(0)))
+        .try_send(|it, value| {
+            let mut values = it.0.lock().unwrap();
+            values.push_back(value);
+            it.1.add_permits(1);
+            true
+        })
+        .recv(async move |it| {
+            it.1.acquire().await.ok()?.forget();
+            take(&mut it.0.lock().unwrap())
+        })
+}
+
+#[test]
+fn values_must_arrive_once_and_in_order() {
+    ends(&few_cases().channel(queue(VecDeque::pop_front)), Holds, "calls");
+    breaks(&Test::new().channel(queue(VecDeque::pop_back)), "", "is the oldest value");
+    breaks(&Test::new().channel(queue(|it| it.front().copied())), "", "is the oldest value");
+    breaks(&Test::new().channel(queue(|_| None)), "", "was sent and nobody has received it");
+}
+
+#[test]
+fn a_send_that_fails_must_have_a_reason_and_no_effect() {
+    let denies = plain(mpsc::channel).try_send(|tx, value| (tx.try_send(value), false).1);
+    breaks(&Test::new().channel(denies.keep_ends()), "and fails", "recv() of task 3 receives");
+    let refuses = plain(mpsc::channel).send(async |_, _| false);
+    breaks(&Test::new().channel(refuses.keep_ends()), "", "fails, although the channel is open");
+}
+
+#[test]
+fn a_close_must_end_the_calls_of_both_sides() {
+    let ignored = queue(VecDeque::pop_front).close(|_| ());
+    breaks(&Test::new().channel(ignored), "calls close()", "although the channel is closed");
+}
+
+#[test]
+fn a_description_without_both_sides_is_refused() {
+    ends(&Test::new().channel(sending(mpsc::channel)), Vacuous, "add `recv` or `try_recv`");
+    ends(&Test::new().channel(plain(mpsc::channel).capacities([])), Vacuous, "is empty");
+}
