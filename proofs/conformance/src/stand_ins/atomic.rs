@@ -72,10 +72,12 @@ macro_rules! atomic {
             pub fn compare_exchange_weak(
                 &self, current: $value, new: $value, success: Ordering, failure: Ordering,
             ) -> Result<$value, $value> {
-                self.write(|| match scheduler::with(|world| world.chance(8)) {
-                    Some(true) => Err(self.0.load(failure)),
-                    _ => self.0.compare_exchange(current, new, success, failure),
-                })
+                if scheduler::with(|world| world.chance(8)) != Some(true) {
+                    return self.compare_exchange(current, new, success, failure);
+                }
+                scheduler::switch();
+                tell(What::Does("fails spuriously in a weak exchange on", self.1.object("atomic")));
+                Err(self.0.load(failure))
             }
 
             #[track_caller]

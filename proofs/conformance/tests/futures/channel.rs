@@ -33,13 +33,16 @@ fn a_channel_with_every_promise_holds() {
     assert!(!report.to_string().contains(" 0 "), "{report}");
 }
 
-#[test]
-fn blocking_channels_of_any_capacity_hold() {
-    let channel = Channel::mpsc(blocking::sync_channel)
+fn blocking() -> Channel<blocking::SyncSender<u8>, blocking::Receiver<u8>> {
+    Channel::mpsc(blocking::sync_channel)
         .send(async |tx, value| tx.send(value).is_ok())
         .recv(async |rx| rx.recv().ok())
-        .try_recv(|rx| rx.recv_timeout(Duration::from_secs(1)).ok());
-    ends(&few_cases().channel(channel.capacities([0, 2, usize::MAX])), Holds, "uses: channel");
+        .try_recv(|rx| rx.recv_timeout(Duration::from_secs(1)).ok())
+}
+
+#[test]
+fn blocking_channels_of_any_capacity_hold() {
+    ends(&few_cases().channel(blocking().capacities([0, 2, usize::MAX])), Holds, "uses: channel");
 }
 
 #[test]
@@ -98,21 +101,23 @@ fn room_that_is_lost_with_a_dropped_send_is_not_called_a_delivery() {
 }
 
 #[test]
-fn a_send_that_queues_anew_at_each_poll_breaks_only_the_order_of_arrival() {
-    let requeues = || {
-        let send = async |tx: &mut Sender<u8>, value| {
-            let mut send = None;
-            std::future::poll_fn(|context| {
-                send = None;
-                send.insert(Box::pin(tx.send(value))).as_mut().poll(context).map(|it| it.is_ok())
-            })
-            .await
-        };
-        Channel::mpsc(mpsc::channel).send(send).recv(async |rx| rx.recv().await)
+fn a_send_and_a_receive_must_not_both_sleep() {
+    let stays_asleep = async |tx: &mut Sender<u8>, value| match tx.try_send(value) {
+        Err(mpsc::error::TrySendError::Full(_)) => std::future::pending().await,
+        result => result.is_ok(),
     };
-    // Two woken sends would pass one place back and forth.
-    let test = Test::new().allow_polling();
-    breaks(&test.channel(requeues().first_come()), "without `first_come`", "send(");
+    let channel = Channel::mpsc(mpsc::channel).send(stays_asleep).recv(async |rx| rx.recv().await);
+    breaks(
+        &Test::new().channel(channel.keep_ends()),
+        "",
+        "and recv() of task 3 both wait for ever",
+    );
+}
+
+#[test]
+fn a_channel_that_lets_newcomers_in_breaks_only_the_order_of_arrival() {
+    ends(&few_cases().channel(blocking().exact_capacity()), Holds, "calls");
+    breaks(&Test::new().channel(blocking().first_come()), "without `first_come`", "has overtaken");
 }
 
 #[test]

@@ -117,6 +117,14 @@ fn a_thread_can_be_preempted_just_after_it_has_published_a_flag() {
 }
 
 #[test]
+fn a_weak_exchange_may_fail_and_the_report_says_so() {
+    let report = check(|flag: &AtomicBool| {
+        flag.compare_exchange_weak(false, false, SeqCst, SeqCst).unwrap();
+    });
+    ends(&report, Violated, "fails spuriously in a weak exchange on atomic 1");
+}
+
+#[test]
 fn a_second_read_lock_waits_behind_a_writer() {
     let report = check(|lock: &RwLock<()>| {
         drop((lock.read(), lock.read()));

@@ -2,6 +2,7 @@
 
 use std::any::Any;
 use std::cell::RefCell;
+use std::collections::VecDeque;
 use std::fmt;
 use std::marker::PhantomData;
 use std::pin::pin;
@@ -61,11 +62,22 @@ impl<C, R: Send + 'static> Caller<'_, C, R> {
 
     /// Passes each call to `call`, which returns the event that ends it.
     fn each_call(self, call: &mut dyn FnMut(&C) -> What) {
-        while let Some(index) = with(|world| world.next_call()).flatten() {
+        let mut script = with(|world| VecDeque::from(world.case.calls.clone())).unwrap_or_default();
+        script.retain(|planned| planned.thread == self.thread);
+        // A skipped call gets a second chance at the end. A release is often drawn before its
+        // acquisition, and would otherwise be rare.
+        let mut first_chances = script.len();
+        while let Some(planned) = script.pop_front() {
+            // The schedule records its choices by call, and the two chances have different ones.
+            with(|world| world.prepare_call(2 * planned.id + usize::from(first_chances == 0)));
             // Without this switch, each call would begin when the previous one returns.
             scheduler::switch();
-            with(|world| world.tell(What::Calls(index), None));
-            let end = call(&self.shared.calls[index]);
+            with(|world| world.tell(What::Calls(planned.call), None));
+            let end = call(&self.shared.calls[planned.call]);
+            first_chances = first_chances.saturating_sub(1);
+            if matches!(end, What::Skips) && first_chances > 0 {
+                script.push_back(planned);
+            }
             with(|world| world.tell(end, None));
         }
         finish(self.thread);

@@ -47,6 +47,8 @@ impl Counts {
             match (&event.what, event.what.object()) {
                 (_, Some(Object::StandIn(it))) => _ = self.stand_ins.insert(it.noun),
                 (What::Spawns(_), _) => _ = self.stand_ins.insert("spawn"),
+                (What::Parks, _) => _ = self.stand_ins.insert("park"),
+                (What::Sleeps(_), _) => _ = self.stand_ins.insert("sleep"),
                 (What::Wakes(Wake::TimedOut), _) => has_timeout = true,
                 (What::Calls(call), _) if history.iter().all(|made| made.began != at) => {
                     self.kinds.count_drawn(&calls[*call]);

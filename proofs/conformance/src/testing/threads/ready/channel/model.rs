@@ -93,8 +93,8 @@ impl State {
         self.is_closed || !self.has_end[FIRST_RECEIVER..].contains(&true)
     }
 
-    pub(super) fn is_drained(&self) -> bool {
-        self.queue.is_empty() && (self.is_closed || !self.has_end[..FIRST_RECEIVER].contains(&true))
+    pub(super) fn expects_no_values(&self) -> bool {
+        self.is_closed || !self.has_end[..FIRST_RECEIVER].contains(&true)
     }
 
     fn open(&self, thread: usize) -> Option<Open> {
@@ -175,7 +175,7 @@ impl Model {
         let may_fail = match own.call {
             Call::Send(_) => state.refuses_values(),
             Call::TrySend(_) => state.refuses_values() || !must_fit,
-            Call::Recv => state.is_drained(),
+            Call::Recv => state.queue.is_empty() && state.expects_no_values(),
             Call::TryRecv => state.queue.is_empty() || !is_alone,
             Call::Close | Call::HangUp => false,
         };

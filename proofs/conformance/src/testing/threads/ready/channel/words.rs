@@ -115,52 +115,31 @@ fn broken_promise(failed: &Failed<'_>, call: usize) -> String {
         }
         _ => return DELIVERED.to_owned(),
     };
-    let oldest = allowed.iter().find_map(|(reply, _)| match reply {
-        Reply::Received(value) => Some(value),
+    let oldest = allowed.iter().find_map(|(reply, _)| match *reply {
+        Reply::Received(value) if surplus(failed, call, value) > 0 => Some(value),
         _ => None,
     });
-    let (deed, reason) = match (made.reply(), oldest) {
-        (Some(Reply::Received(value)), None) => {
+    let reason = match (made.reply(), made.call, oldest) {
+        (Some(Reply::Received(value)), _, None) => {
             return format!("{name} receives {value} more often than it was sent");
         }
-        (Some(Reply::Received(value)), Some(oldest)) => (
-            format!("receives {value}"),
-            format!("{oldest} is the oldest value that nobody has received"),
-        ),
-        (Some(Reply::Sent), _) => {
-            ("succeeds".to_owned(), refusal(allowed.first().map(|(_, state)| state)).to_owned())
+        (Some(Reply::Received(value)), _, Some(oldest)) => {
+            return format!(
+                "{name} receives {value}, although {oldest} is the oldest value that nobody has \
+                 received"
+            );
         }
-        (_, Some(oldest)) => ("fails".to_owned(), unreceived(*oldest)),
-        _ if is_delivered(failed, call) => ("fails".to_owned(), RECEIVED.to_owned()),
-        _ => ("fails".to_owned(), "the channel is open".to_owned()),
+        (Some(Reply::Sent), ..) => {
+            let is_closed = allowed.iter().any(|(_, state)| state.is_closed);
+            return format!("{name} succeeds, although {}", ended(is_closed, "receiver"));
+        }
+        (.., Some(oldest)) => unreceived(oldest),
+        (_, Call::Send(value) | Call::TrySend(value), _) if surplus(failed, call, *value) < 0 => {
+            RECEIVED.to_owned()
+        }
+        _ => "the channel is open".to_owned(),
     };
-    format!("{name} {deed}, although {reason}")
-}
-
-fn unreceived(value: u8) -> String {
-    format!("{value} was sent and nobody has received it")
-}
-
-/// Returns whether the value of a failed send is received more often than other calls send it.
-fn is_delivered(failed: &Failed<'_>, call: usize) -> bool {
-    let (Call::Send(value) | Call::TrySend(value)) = *failed.history[call].call else {
-        return false;
-    };
-    let sends = |made: &&Made<'_, Call, Reply>| {
-        [Call::Send(value), Call::TrySend(value)].contains(made.call)
-            && made.reply() != Some(&Reply::Refused)
-    };
-    let receipts = failed.history.iter().filter(|it| it.reply() == Some(&Reply::Received(value)));
-    receipts.count() > failed.history.iter().filter(sends).count()
-}
-
-/// Returns the reason why the channel takes no value in `state`.
-fn refusal(state: Option<&State>) -> &'static str {
-    if state.is_some_and(|it| it.is_closed) {
-        "the channel is closed"
-    } else {
-        "every receiver is dropped"
-    }
+    format!("{name} fails, although {reason}")
 }
 
 /// Explains why `call` should have returned in `state`.
@@ -170,13 +149,13 @@ fn endless_wait(failed: &Failed<'_>, call: usize, state: &State) -> String {
         history.iter().position(|made| made.end.is_none() && is_it(made.call))
     };
     let (send, recv) = (waiting(|it| matches!(it, Call::Send(_))), waiting(|it| *it == Call::Recv));
-    let reason = match (history[call].call, state.queue.front(), send.zip(recv)) {
-        (Call::Recv, Some((value, None)), _) => unreceived(*value),
-        (Call::Send(_), ..) if state.refuses_values() => refusal(Some(state)).to_owned(),
-        (Call::Recv, ..) if state.is_drained() && state.is_closed => {
-            refusal(Some(state)).to_owned()
-        }
-        (Call::Recv, ..) if state.is_drained() => "every sender is dropped".to_owned(),
+    // The queue may also have the value of a dropped send, which the model allows to be sent.
+    let oldest = state.queue.iter().map(|it| it.0).find(|it| surplus(failed, call, *it) > 0);
+
+    let reason = match (history[call].call, oldest, send.zip(recv)) {
+        (Call::Recv, Some(value), _) => unreceived(value),
+        (Call::Recv, ..) if state.expects_no_values() => ended(state.is_closed, "sender"),
+        (Call::Send(_), ..) if state.refuses_values() => ended(state.is_closed, "receiver"),
         (Call::Send(_) | Call::Recv, _, Some((send, recv))) => {
             let (send, recv) = (failed.named(send), failed.named(recv));
             return format!(
@@ -187,4 +166,27 @@ fn endless_wait(failed: &Failed<'_>, call: usize, state: &State) -> String {
         _ => return format!("{name} never returns, although it must not wait"),
     };
     format!("{name} waits for ever, although {reason}")
+}
+
+/// Returns how much more often `value` was sent than received, by the calls other than `own` that
+/// have returned by the failure.
+fn surplus(failed: &Failed<'_>, own: usize, value: u8) -> isize {
+    let end = failed.events().len();
+    let others = failed.history.iter().enumerate().filter(|(call, _)| *call != own);
+    let change = |(_, made): (_, &Made<'_, Call, Reply>)| match (made.call, made.end) {
+        (_, Some((time, _))) if time >= end => 0,
+        (Call::Send(it) | Call::TrySend(it), Some((_, Some(Reply::Sent)))) if *it == value => 1,
+        (_, Some((_, Some(Reply::Received(it))))) if *it == value => -1,
+        _ => 0,
+    };
+    others.map(change).sum()
+}
+
+fn unreceived(value: u8) -> String {
+    format!("{value} was sent and nobody has received it")
+}
+
+/// Returns the reason why the channel has ended for the side opposite to each `end`.
+fn ended(is_closed: bool, end: &str) -> String {
+    if is_closed { "the channel is closed".to_owned() } else { format!("every {end} is dropped") }
 }

@@ -84,13 +84,13 @@ fn broken_promise(initial: &State, failed: &Failed<'_>, call: usize) -> String {
     };
     match (failed.failure, made.call, made.reply()) {
         (Failure::Blocked { .. }, Call::Acquire(_), _) => {
-            format!("{name} waits for ever although it could be served: {held}")
+            format!("{name} waits for ever, although it could be served: {held}")
         }
         (Failure::Blocked { .. }, ..) => format!("{name} never returns, although it must not wait"),
         (_, _, Some(Reply::Refused)) => {
-            format!("{name} fails although no other call is in progress, and {held}")
+            format!("{name} fails, although no other call is in progress, and {held}")
         }
-        _ => format!("{name} gets a guard although {held}, so more is held than exists"),
+        _ => format!("{name} gets a guard, although {held}, so more is held than exists"),
     }
 }
 
