@@ -161,6 +161,12 @@ fn values_must_arrive_once_and_in_order() {
 }
 
 #[test]
+fn the_overlapping_sends_of_an_unbounded_channel_have_few_enough_orders() {
+    let test = Test::new().cases(4_000).max_states(100_000);
+    ends(&test.channel(queue(VecDeque::pop_front).capacities([usize::MAX])), Holds, "calls");
+}
+
+#[test]
 fn a_send_that_fails_must_have_a_reason_and_no_effect() {
     let denies = plain(mpsc::channel).try_send(|tx, value| (tx.try_send(value), false).1);
     breaks(&Test::new().channel(denies.keep_ends()), "and fails", "recv() of task 3 receives");

@@ -62,7 +62,7 @@ fn a_dropped_call_may_have_an_effect_only_as_a_labelled_step() {
     // The state has the next ticket, and the ticket that each task has drawn.
     let in_steps = |has_cancel: bool| {
         let actions = (0..2).flat_map(|task| {
-            let returns = (0..24).map(move |ticket| Return(task, (), ticket));
+            let returns = (0..2).map(move |ticket| Return(task, (), ticket));
             returns.chain([Step(task, ())]).chain(has_cancel.then_some(Cancel(task, ())))
         });
         let model = Rules::new(vec![(0, [None; 2])], actions.collect(), |state, action| {
@@ -76,7 +76,9 @@ fn a_dropped_call_may_have_an_effect_only_as_a_labelled_step() {
             Some((next, drawn))
         });
         let task = |count: &Cell<u8>, caller: Caller<'_, (), u8>| {
-            caller.await_calls(async |()| Some(next_ticket(count).await));
+            // With a second call, the model would notice a first one that has not ended.
+            let mut once = Some(count);
+            caller.await_calls(async |()| Some(next_ticket(once.take()?).await));
         };
         few_cases().threads_in_steps(&model, |_| Cell::new(0), task, |_, it| it.clone())
     };

@@ -163,7 +163,7 @@ fn a_report_names_the_origin_of_each_object_and_shows_each_spawn() {
     });
     let steps = ends(&report, Violated, &format!("atomic 1 is created at {}:{created}:", file!()));
     ends(&report, Violated, &format!("mutex 1 is first used at {}:{}:", file!(), created + 6));
-    ends(&report, Violated, "... 5 further steps of loops");
+    ends(&report, Violated, "... 5 further steps, not shown");
     assert_eq!(steps.iter().filter(|step| step.contains(" spawns ")).count(), 4, "{report}");
 }
 

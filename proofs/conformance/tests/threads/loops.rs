@@ -50,7 +50,7 @@ fn the_slow_path_behind_a_long_spin_is_reached() {
             |it: &Flags| drop(it.opened.wait_while(it.locked.lock().unwrap(), |it| !*it));
         let report = spinning(200, is_open, unnotified);
         let steps = ends(&report, Violated, "will never return");
-        assert!(steps.iter().any(|step| step.ends_with(" further steps of loops")), "{report}");
+        assert!(steps.iter().any(|step| step.ends_with(" further steps, not shown")), "{report}");
 
         ends(&spinning(512, is_open, |_| ()), Violated, "the call must wait");
         let polls = |it: &Flags| {

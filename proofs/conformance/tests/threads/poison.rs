@@ -4,7 +4,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use bisim_conformance::Test;
 use bisim_conformance::Verdict::{Holds, Violated};
-use bisim_conformance::stand_ins::sync::{Mutex, PoisonError, RwLock};
+use bisim_conformance::stand_ins::sync::{Mutex, RwLock};
 use bisim_conformance::stand_ins::thread;
 
 use super::{check, check_with};
@@ -55,6 +55,7 @@ fn the_panic_of_another_thread_poisons_nothing_and_is_not_ones_own() {
         thread::yield_now();
         assert!(!thread::panicking());
         drop(guard);
+        thread::yield_now();
         fails_under(|| Tidies(mutex));
     });
     ends(&report, Holds, "calls");
@@ -63,10 +64,11 @@ fn the_panic_of_another_thread_poisons_nothing_and_is_not_ones_own() {
 #[test]
 fn a_panic_that_is_caught_under_a_lock_poisons_nothing_while_another_thread_unwinds() {
     let report = check_with(Test::new().cases(1_000), |mutex: &Mutex<()>| {
-        let guard = mutex.lock().map_err(PoisonError::into_inner).expect("there is no poison");
+        let guard = mutex.lock().unwrap();
         thread::yield_now();
         fails_under(|| ());
         drop(guard);
+        thread::yield_now();
         fails_under(|| Tidies(mutex));
     });
     ends(&report, Holds, "calls");

@@ -44,7 +44,7 @@ impl<'a, S: Debug, C, R: 'static> Narrator<'a, S, C, R> {
             before = Some(event).filter(|_| hidden == 0);
             if hidden > 0 {
                 let steps = counted(hidden, "further step");
-                self.sentences.push(vec![format!("... {steps} of loops")]);
+                self.sentences.push(vec![format!("... {steps}, not shown")]);
             }
         }
 
@@ -192,7 +192,7 @@ impl<'a, S: Debug, C, R: 'static> Narrator<'a, S, C, R> {
 fn polling_phrase(what: &What) -> Option<&'static str> {
     Some(match what {
         What::Suspends => "waits",
-        What::Yields => "yields",
+        What::Yields => "returns Pending (already woken)",
         What::Polls { is_woken: true } => "is polled again",
         What::Polls { is_woken: false } => "is polled without a wake-up (as under `select!`)",
         What::ChangesWaker { is_shared: true } => {

@@ -25,6 +25,9 @@ type Ends<S, R> = [Cell<(Option<S>, Option<R>)>; THREADS];
 
 /// The values that are sent.
 const VALUES: [u8; 3] = [1, 2, 3];
+/// The most sends of a case. The search for a path of the model may try each order of the
+/// overlapping sends, and an unbounded channel lets all of them happen.
+const MOST_SENDS: usize = 12;
 
 /// A first-in, first-out channel of `u8`, for [`Test::channel`]. `S` is its sender, and `R` its
 /// receiver.
@@ -229,9 +232,17 @@ impl<S, R> fmt::Debug for Channel<S, R> {
     }
 }
 
-/// Returns the script of a thread that was to make the `drawn` calls. Little happens after a close
-/// or a hang-up, so most of those are left out, unless they come last.
-fn script(rng: &mut Rng, mut drawn: Vec<Call>) -> Vec<Call> {
+/// Returns the script of a thread that was to make the `drawn` calls in a case from `initial`.
+fn script(rng: &mut Rng, initial: &State, thread: usize, mut drawn: Vec<Call>) -> Vec<Call> {
+    if !initial.has_end[thread] {
+        return Vec::new();
+    }
+    if thread < FIRST_RECEIVER {
+        let senders = initial.has_end[..FIRST_RECEIVER].iter().filter(|has_end| **has_end);
+        drawn.truncate(MOST_SENDS / senders.count());
+    }
+
+    // Little happens after a close or a hang-up, so most of those are left out unless they are last.
     let last = drawn.pop();
     drawn.retain(|call| *call != Call::HangUp && (*call != Call::Close || rng.permille(200)));
     drawn.extend(last);
@@ -252,7 +263,7 @@ impl Test {
 
         let initial_states = model.init_states();
         let edit = |rng: &mut Rng, initial: usize, thread: usize, drawn| {
-            if initial_states[initial].has_end[thread] { script(rng, drawn) } else { Vec::new() }
+            script(rng, &initial_states[initial], thread, drawn)
         };
         let scripts = Scripts { has_all_threads: true, edit: &edit };
         let style = Style { title: "channel", terms: model, scripts: Some(scripts) };
