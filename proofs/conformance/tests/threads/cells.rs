@@ -44,6 +44,16 @@ fn an_initializer_may_be_preempted_and_runs_once() {
 }
 
 #[test]
+fn a_cell_that_is_set_is_read_without_a_step() {
+    static TABLE: OnceLock<u8> = OnceLock::new();
+    let report = check(|(): &()| {
+        (0..40_000).for_each(|_| _ = TABLE.get_or_init(|| 1));
+        thread::yield_now();
+    });
+    ends(&report, Holds, "calls");
+}
+
+#[test]
 fn a_wait_for_a_cell_ends_when_it_is_set_or_poisoned() {
     let test = Test::new().cases(300);
     let waits = gate(test, |(once, cell): &(Once, OnceLock<()>), call| match call {

@@ -1,6 +1,6 @@
 //! Poison, and `thread::panicking`, in code that catches its panics.
 
-use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 
 use bisim_conformance::Test;
 use bisim_conformance::Verdict::{Holds, Violated};
@@ -70,6 +70,29 @@ fn a_panic_that_is_caught_under_a_lock_poisons_nothing_while_another_thread_unwi
         drop(guard);
         thread::yield_now();
         fails_under(|| Tidies(mutex));
+    });
+    ends(&report, Holds, "calls");
+}
+
+#[test]
+fn a_resumed_panic_is_ones_own_and_poisons_no_lock_that_outlives_it() {
+    struct MustUnwind;
+
+    impl Drop for MustUnwind {
+        fn drop(&mut self) {
+            assert!(thread::panicking());
+        }
+    }
+
+    let report = check_with(Test::new().cases(1_000), |(mutex, outer): &(Mutex<()>, Mutex<()>)| {
+        let guard = mutex.lock();
+        thread::yield_now();
+        drop(guard);
+        let _outer = outer.try_lock().inspect_err(|_| assert!(!outer.is_poisoned()));
+        _ = catch_unwind(AssertUnwindSafe(|| {
+            let _guards = (MustUnwind, Tidies(mutex));
+            resume_unwind(Box::new(()));
+        }));
     });
     ends(&report, Holds, "calls");
 }
