@@ -9,7 +9,8 @@
 //! The folders `56434129-*` come from a run of release 0.1.18 without a second member. Each has a
 //! snapshot, a log after it, and no record of its state. `recorded` is such a folder with a record.
 //! So are the folders `eed5d30a-*` of release 0.2.0, whose snapshots `Node::stop` took at N = 10.
-//! The folder `version-1` has another machine, and belongs to `src/tests/deployments.rs`.
+//! The folders `version-1` and `ec854027-*` have another machine, and belong to
+//! `src/tests/deployments.rs`.
 //!
 //! `kv backup --folder` of release 0.1.2 wrote `a4f660c.backup` from the folder `raft`. That of
 //! release 0.1.3 wrote `format-2/06bfe1f9.backup` from the folder `zab`.

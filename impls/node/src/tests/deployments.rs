@@ -184,17 +184,20 @@ async fn the_version_survives_a_crash_and_an_editor_and_is_never_guessed() {
     assert_eq!(fs::read(&file).unwrap(), before);
 }
 
-/// Never regenerate this folder. Its only member applied 1 with version 0, and stopped. It then
-/// applied 2 and 3 with version 1, and was killed.
+/// Never regenerate these folders. The only member of each applied 1 with version 0, and stopped. It
+/// then applied 2 and 3 with version 1, and was killed. Release 0.3.0 wrote `ec854027-*`, with a
+/// digest, and with a stop between 2 and 3.
 #[tokio::test]
 async fn a_stored_folder_keeps_its_version() {
-    let mut fleet = Fleet::closed(Algorithm::Raft, 1);
-    for file in fs::read_dir("tests/format-1/version-1").unwrap().flatten() {
-        let copy = fleet.folders[0].path().join(file.file_name());
-        fs::write(copy, fs::read(file.path()).unwrap()).unwrap();
+    for name in ["version-1", "ec854027-raft", "ec854027-zab", "ec854027-multi-paxos"] {
+        let mut fleet = Fleet::closed(Algorithm::Raft, 1);
+        for file in fs::read_dir(format!("tests/format-1/{name}")).unwrap().flatten() {
+            let copy = fleet.folders[0].path().join(file.file_name());
+            fs::write(copy, fs::read(file.path()).unwrap()).unwrap();
+        }
+        fleet.options = quick().with_listen(&fleet.addresses[0]);
+        fails(fleet.refusal(UNCHECKED).await, Machine, "holds commands of version 1");
+        fleet.open_all(Program(Apply::Fixed, Hash::Right)).await;
+        fleet.has(&[1, 102, 103]).await;
     }
-    fleet.options = quick().with_listen(&fleet.addresses[0]);
-    fails(fleet.refusal(UNCHECKED).await, Machine, "holds commands of version 1");
-    fleet.open_all(FIXED).await;
-    fleet.has(&[1, 102, 103]).await;
 }
