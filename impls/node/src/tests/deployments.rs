@@ -1,13 +1,16 @@
 //! Tests that a new version applies no command of an earlier one, and that each refusal's advice
 //! works.
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 use std::fs;
+
+use tokio::time::sleep;
 
 use super::ErrorKind::{Damaged, Machine, Refused};
 use super::probe::{for_all, soon};
 use super::programs::*;
 use super::*;
+use crate::network::wire::{Hello, Process};
 use crate::storage::version;
 
 /// Version 1 of the program. It has no digest, so only its version can refuse a replay.
@@ -19,6 +22,109 @@ async fn deploy(fleet: &mut Fleet, next: Program) {
     fleet.settles().await;
     fleet.stop_all().await;
     fleet.open_all(next).await;
+}
+
+/// Replaces the member `at` by a new one, which runs `program`.
+async fn replace(fleet: &mut Fleet, at: usize, algorithm: Algorithm, program: Program) {
+    let (old, address) = (NodeId(at as u32 + 1), fleet.add_joiner(algorithm, program).await);
+    let replace = |all: Membership| all.without(old).with_voter(NodeId(4), &address);
+    soon(async || fleet.client.change_members(replace).await.is_ok()).await;
+}
+
+/// Restarts one member at a time with a new version under load, as a supervisor does, and follows
+/// the advice of the refusals. The writer pauses for `pause` between its calls.
+async fn restart_one_at_a_time(algorithm: Algorithm, hash: Hash, pause: Duration) {
+    let [earlier, fixed] = [Apply::Right, Apply::Fixed].map(|apply| Program(apply, hash));
+    let mut fleet = Fleet::with_writes(algorithm, earlier).await;
+    let (client, seen) = (fleet.client.clone(), RefCell::new(vec![1, 2, 3]));
+    let load = async {
+        for number in (1000..).step_by(1000) {
+            client.call(number).await.unwrap();
+            let list = client.read(()).await.unwrap();
+            assert!(list.starts_with(&seen.borrow()), "{list:?} after {seen:?}");
+            assert_eq!(list.last().map(|last| last / 1000), Some(number / 1000));
+            seen.replace(list);
+            sleep(pause).await;
+        }
+    };
+    let mut refused = Vec::new();
+    let restart = async {
+        for at in 0..3 {
+            fleet.stop(at).await;
+            if let Err(why) = fleet.try_open(at, fixed).await {
+                fails::<()>(Err(why), Machine, OLD_COMMANDS);
+                refused.push(at);
+            }
+            // Wait for two more writes, if a majority has one version.
+            let goal = seen.borrow().len() + 2;
+            if at == 0 || refused.len() < at {
+                soon(async || seen.borrow().len() >= goal).await;
+            }
+        }
+    };
+    tokio::select! {
+        () = load => {}
+        () = restart => {}
+    }
+
+    match refused[..] {
+        [] => {}
+        [at] => replace(&mut fleet, at, algorithm, fixed).await,
+        _ => {
+            fleet.kill_all();
+            fleet.open_all(earlier).await;
+            deploy(&mut fleet, fixed).await;
+        }
+    }
+    println!("{algorithm}, {hash:?}, {pause:?}: refused {refused:?}");
+    fleet.client.call(7).await.unwrap();
+    fleet.settles().await;
+    let list = fleet.client.read(()).await.unwrap();
+    assert!(list.starts_with(&seen.borrow()) && list.contains(&107), "{list:?} after {seen:?}");
+    for at in Vec::from_iter((0..fleet.nodes.len()).filter(|at| fleet.nodes[*at].is_some())) {
+        fleet.stop(at).await;
+        let own = state_of::<Numbers>(&fleet.back_up(fixed, &[at]).1.backup).list;
+        assert_eq!(own, list, "{algorithm}, member {}", at + 1);
+    }
+}
+
+#[tokio::test]
+async fn a_rolling_restart_with_a_new_version_leaves_one_state() {
+    let pause = Duration::from_millis(100);
+    for_all(async |algorithm| restart_one_at_a_time(algorithm, Hash::None, pause).await).await;
+}
+
+#[tokio::test]
+#[ignore = "deep: .ci/deep runs it"]
+async fn deep_rolling_restarts_with_a_new_version_leave_one_state() {
+    for pause in [0, 0, 1, 1, 2, 5, 10, 20, 100, 500].map(Duration::from_millis) {
+        for hash in [Hash::Right, Hash::None] {
+            for_all(async |algorithm| restart_one_at_a_time(algorithm, hash, pause).await).await;
+        }
+    }
+}
+
+#[tokio::test]
+async fn members_refuse_each_other_only_if_they_name_different_versions() {
+    let mut fleet = Fleet::closed(Algorithm::Raft, 2);
+    fleet.try_open(0, FIXED).await.unwrap();
+    let (address, security) = (&fleet.addresses[0], Security::default());
+    let founders = backups::founders(&fleet.addresses);
+    let from = Identity::founder("test", Algorithm::Raft, NodeId(2), &founders);
+    fleet.status(0).await;
+    let peer = Hello::Peer { from, to: NodeId(1), origin: fleet.client.origin() };
+    let dial = |hello, me| network::dial(address, &security, hello, me, PATIENCE);
+    dial(&peer, Process::of_member(1)).await.unwrap();
+    // A member of 0.3.0 ends its handshake before the version.
+    let accepted = dialing::greet(address, wire::encode(&(&peer, Process::new()))).await;
+    assert_eq!(accepted.err().map(|why| why.to_string()), None);
+
+    let words = "has version 1, but the member that connects has version 0";
+    let refusal = dialing::greet(address, Process::of_member(0).greeting(&peer)).await.unwrap_err();
+    assert!(refusal.message().contains(words), "{refusal}");
+    // The member checks no client, so this refusal is the dialer's own.
+    let client = Hello::Client { cluster: "test".into() };
+    fails(dial(&client, Process::of_member(0)).await, Refused, words);
 }
 
 #[tokio::test]
@@ -136,9 +242,7 @@ async fn a_killed_member_beside_a_healthy_majority_is_replaced() {
             let advice = refusal.split(". ").nth(1);
             assert_eq!(advice, Some("If a majority serves with this program, replace this member"));
 
-            let address = fleet.add_joiner(algorithm, fixed).await;
-            let replace = |all: Membership| all.without(NodeId(3)).with_voter(NodeId(4), &address);
-            soon(async || fleet.client.change_members(replace).await.is_ok()).await;
+            replace(&mut fleet, 2, algorithm, fixed).await;
             fleet.has(&[1, 2, 3, 4, 105]).await;
             fleet.kill_all();
             let backup = fleet.back_up(fixed, &[0, 3]).0.unwrap().backup;

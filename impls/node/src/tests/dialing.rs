@@ -120,18 +120,18 @@ fn a_request_outlives_the_runtime_that_dialed_its_connection() {
 }
 
 /// Opens a connection to `address`, and sends `greeting` as its handshake.
-async fn greet(address: &str, greeting: Bytes) -> tonic::Status {
+pub(super) async fn greet(address: &str, greeting: Bytes) -> Result<(), tonic::Status> {
     let channel = tonic::transport::Channel::from_shared(format!("http://{address}")).unwrap();
     let mut grpc = tonic::client::Grpc::new(channel.connect().await.unwrap());
     grpc.ready().await.unwrap();
     let request = tonic::Request::new(tokio_stream::iter([(None, greeting)]));
-    grpc.streaming(request, network::METHOD.parse().unwrap(), network::Raw).await.unwrap_err()
+    grpc.streaming(request, network::METHOD.parse().unwrap(), network::Raw).await.map(drop)
 }
 
 #[tokio::test]
 async fn a_program_whose_handshake_lacks_its_version_is_told_to_upgrade() {
     let cluster = Cluster::new(Algorithm::Raft, 1, &quick()).await;
     let hello = wire::encode(&wire::Hello::Client { cluster: "test".into() });
-    let refusal = greet(&cluster.addresses[0], hello).await;
+    let refusal = greet(&cluster.addresses[0], hello).await.unwrap_err();
     assert!(refusal.message().contains("upgrade it to 0.1.18 first"), "{refusal}");
 }
