@@ -39,7 +39,8 @@ pub trait Refinement: Sized + Send + Sync + 'static {
     /// The abstract model that the concrete system must refine.
     type Abstract: Spec;
 
-    /// Returns the name of this refinement in reports, such as `voting refines consensus`.
+    /// Returns the name of this refinement in reports, such as `voting refines consensus`. Trace
+    /// files store it, so they replay only while it stays the same.
     fn name(&self) -> &'static str;
 
     /// Returns the concrete system, which is checked against the abstract model.

@@ -47,7 +47,7 @@ impl Failure {
         Self::Ambiguous,
     ];
 
-    /// Returns the name of the failure in reports.
+    /// Returns the name of the failure in reports. Trace files store it, so it cannot change.
     pub fn name(self) -> &'static str {
         match self {
             Self::Initial => "initial state",

@@ -132,13 +132,19 @@ impl Check {
 
     /// Returns the check that has failed if the latest execution ends with this `message`.
     pub(super) fn of_panic(message: &str) -> Self {
+        Self::author_of(message).unwrap_or(Self::Panic)
+    }
+
+    /// Returns the check that has written `message` in the latest execution, or `None` if the code
+    /// under test has.
+    pub(super) fn author_of(message: &str) -> Option<Self> {
         let own = FAILED.with_borrow(|failed| {
             let mut failed = failed.iter();
             failed
                 .find(|(_, own)| own.lines().next() == message.lines().next())
                 .map(|(check, _)| *check)
         });
-        own.or_else(|| Self::of_explorer(message)).unwrap_or(Self::Panic)
+        own.or_else(|| Self::of_explorer(message))
     }
 
     /// Returns the check that has failed if `message` is a verdict of loom, shuttle or their futex.

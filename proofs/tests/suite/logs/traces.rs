@@ -36,6 +36,18 @@ fn stored_traces_replay_with_their_bug_and_not_without() {
 }
 
 #[test]
+fn stored_traces_replay_whatever_their_check_has_said() {
+    let files = fixtures().into_iter().map(|path| TraceFile::read(&path).unwrap());
+    let with_messages = Vec::from_iter(files.filter(|file| file.last.is_string()));
+    assert!(with_messages.len() >= 10);
+    for file in with_messages {
+        let reworded = TraceFile { last: "an earlier wording".into(), ..file };
+        let replayed = target(&reworded.target).replay(&reworded);
+        assert_eq!(replayed.map(|it| it.verdict), Ok(reworded.verdict), "{:?}", reworded.bug);
+    }
+}
+
+#[test]
 fn damaged_traces_cause_no_panic() {
     let targets = targets();
     for path in fixtures() {

@@ -3,7 +3,10 @@
 use bisim_proofs::evidence::{BugOptions, Evidence};
 use bisim_proofs::report::{TraceError, TraceFile};
 use bisim_proofs::targets::targets;
+use bisim_proofs::threads::{Check, interleaved};
 use serde_json::{Value, json};
+
+use super::{Lock, Miscounts, MutexAlgorithm, Scenario, TryLock};
 
 /// The trace of a mutant that this kind of evidence kills.
 fn trace(target: &str, slug: &str, evidence: Evidence) -> TraceFile {
@@ -37,8 +40,20 @@ fn a_trace_of_other_code_no_longer_applies() {
     let mut swapped = file.clone();
     swapped.steps.swap(0, 1);
     assert_eq!(gone(&swapped), "step 1 differs from the recorded step");
-    let otherwise = TraceFile { last: json!("another failure"), ..file };
+    let otherwise = TraceFile { property: "mutual exclusion".to_owned(), ..file };
     assert!(gone(&otherwise).starts_with("the run now fails in another way"));
+}
+
+#[test]
+fn a_replay_compares_a_message_only_if_the_code_has_made_it() {
+    let replays_reworded = |scenario| {
+        let mutant = interleaved::<MutexAlgorithm, Miscounts>(scenario).failing(Check::Panic);
+        let file = mutant.run("miscounts", &BugOptions::default()).file.expect("it fails");
+        mutant.system.replay(&file).expect("it is unchanged");
+        mutant.system.replay(&TraceFile { last: json!("other words"), ..file }).is_ok()
+    };
+    assert!(!replays_reworded(|| Scenario::new([&[Lock]])), "the call panics");
+    assert!(replays_reworded(|| Scenario::new([&[TryLock]])), "`System::end` objects");
 }
 
 #[test]
