@@ -59,6 +59,12 @@ impl Datum {
             || self.text().is_some_and(|text| text.eq_ignore_ascii_case("ok"))
     }
 
+    /// Returns whether this result of an update is more than a flag, an acknowledgement or a copy
+    /// of the `argument`.
+    pub(crate) fn says_more(&self, argument: &Self) -> bool {
+        !self.is_acknowledgement() && ![argument, &Self::Bool(false)].contains(&self)
+    }
+
     /// Converts to the public form of a [`Value`]. This is lossy: `1.5` and `"1.5"` become equal.
     pub(crate) fn plain(&self) -> Value {
         match self {

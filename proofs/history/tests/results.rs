@@ -149,6 +149,33 @@ fn the_other_fields_of_an_event_are_read_or_refused_by_name() {
 }
 
 #[test]
+fn a_pass_says_that_the_result_of_an_update_is_unchecked() {
+    let record = |fields| {
+        format!(
+            "{{:op :delete :call 1 :return 2 {fields}}}\n{{:op :get :call 3 :return 4 :result nil}}"
+        )
+    };
+    for (history, is_unchecked) in [
+        (events("add 1 > :result 1; add 1 > :result 2; add 1 > :result 2; read > :value 3"), true),
+        (events("add 1 > :output {:value 7}; read > :value 1"), true),
+        (events("put 1; delete > :found true; delete > :found true; get > :value nil"), true),
+        (events("put 1; delete > :output {:exists false}; get > :value nil"), true),
+        (events("acquire > :result 7; release; acquire > :result 7"), true),
+        (record(":found true"), true),
+        (record(":ok true"), false),
+        (events("add 1 > :result 1; add 2 > :result :ok; read > :value 3 :found true"), false),
+        (events("put 1 > :found false; delete > :result true; get > :found false"), false),
+        (events("acquire > :result true; release > :result :ok"), false),
+        (events("acquire > :value 1 :result 9; acquire > :value 2 :result 9"), false),
+    ] {
+        let report = check(history.as_bytes(), &Options::default()).unwrap();
+        assert_eq!(report.outcome(), Outcome::Linearizable, "{history}");
+        let has_note = report.to_string().contains("that an update returns is not checked");
+        assert_eq!(has_note, is_unchecked, "{history}{report}");
+    }
+}
+
+#[test]
 fn the_type_of_an_event_decides_its_outcome() {
     for field in [":status \"200 OK\"", ":status 404", ":error :n1", ":failed true"] {
         let history = |read| events(&format!("write 1 > {field}; read > :value {read} {field}"));

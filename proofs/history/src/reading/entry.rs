@@ -79,6 +79,8 @@ pub(crate) struct Entry {
     pub(crate) has_error: bool,
     /// True if the operation succeeded and should return a value, but the file omits the value.
     pub(crate) omits_answer: bool,
+    /// True if an update reports more than its success, in a field whose content is not in `value`.
+    pub(crate) has_other_result: bool,
     /// The index of the event's record, in a file of records with times. Events pair up by this
     /// index, because the records of one process may overlap.
     pub(crate) record: Option<usize>,
@@ -133,8 +135,19 @@ impl Entry {
     /// Creates an event without a key and a value.
     pub(crate) fn bare(line: usize, process: Datum, kind: Kind, verb: Verb) -> Self {
         let (key, value, record) = (Datum::Nil, Datum::Nil, None);
-        let (has_error, omits_answer) = (false, false);
-        Self { line, process, kind, verb, key, value, has_error, omits_answer, record }
+        let (has_error, omits_answer, has_other_result) = (false, false, false);
+        Self {
+            line,
+            process,
+            kind,
+            verb,
+            key,
+            value,
+            has_error,
+            omits_answer,
+            has_other_result,
+            record,
+        }
     }
 
     /// Builds an event from alternating field names and values. Returns `None` for a nemesis event.

@@ -152,6 +152,18 @@ impl Reply {
         errors.min_by_key(|field| (!is_failure(field), !is_not_found(&field.value)))
     }
 
+    /// Returns whether an update has a result that its [`Ending`] may leave out: whether its key
+    /// existed, or the number that an `acquire` returned.
+    pub(crate) fn has_other_result(&self) -> bool {
+        let is_number = |field: &Field| matches!(field.value, Datum::Int(_));
+        match self.verb {
+            Verb::Delete => self.found.is_some(),
+            Verb::Call(Function::Acquire) => self.result.as_ref().is_some_and(is_number),
+            // A Go program that shares one output struct writes `found: false` for every function.
+            verb => !verb.function().answers() && self.found == Some(true),
+        }
+    }
+
     /// Returns whether the record says that its operation failed or has an unknown outcome.
     pub(crate) fn reports_trouble(&self) -> bool {
         match self.kind {
