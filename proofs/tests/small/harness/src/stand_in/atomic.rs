@@ -75,6 +75,20 @@ impl Word {
         old
     }
 
+    /// Stores a value, and returns the previous one. Unlike a swap, it ends a release sequence.
+    ///
+    /// loom orders a store only after the writes that its thread has seen, so a later
+    /// compare-and-swap could miss it. The thread therefore sees the latest write in the same step.
+    fn store(&self, new: u64, order: Ordering) -> u64 {
+        let old = self.touch();
+        let cell = self.cell.get().expect("`touch` has set it");
+        loom::stop_exploring();
+        cell.store(new ^ self.initial, order);
+        loom::explore();
+        self.note_write(new);
+        old
+    }
+
     fn exchange(&self, old: u64, new: u64, orders: [Ordering; 2]) -> Result<u64, u64> {
         let (mask, [success, failure]) = (self.initial, orders);
         let result = self.cell().compare_exchange(old ^ mask, new ^ mask, success, failure);
@@ -135,11 +149,13 @@ impl<T: Bits> Atomic<T> {
         T::from_bits(value)
     }
 
-    /// The stand-in for `store`. It swaps, because loom may let a later compare-and-swap miss a
-    /// plain store.
+    /// The stand-in for `store`.
     #[track_caller]
     pub fn store(&self, new: T, order: Ordering) {
-        self.swap(new, order);
+        let new = new.to_bits();
+        if !self.word.is_spinning(new == self.word.latest()) {
+            report(Step::Swap { old: self.word.store(new, order), new });
+        }
     }
 
     /// The stand-in for `swap`.
@@ -269,6 +285,12 @@ macro_rules! atomic {
             pub const fn new(initial: $value) -> Self {
                 let word = Word::new(initial as u64);
                 Self { word, sleepers: Sleepers::new(), value: PhantomData }
+            }
+        }
+
+        impl From<$value> for $name {
+            fn from(initial: $value) -> Self {
+                Self::new(initial)
             }
         }
 

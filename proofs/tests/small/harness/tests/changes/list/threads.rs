@@ -27,6 +27,12 @@ pub(super) const MUTEX: &[Change] = &[
         ("Self { state:", "Self { sleeps: std::sync::atomic::AtomicUsize::new(0), state:"),
         (SLEEP, "self.sleeps.fetch_add(1, Relaxed); atomic_wait::wait(&self.state, CONTENDED);"),
     ]),
+    failing("relaxed-store", "data race", &[
+        ("pub const fn new", "pub fn new"),
+        ("AtomicU32::new(UNLOCKED)", "AtomicU32::from(UNLOCKED)"),
+        ("swap(UNLOCKED, Release) == CONTENDED {",
+         "fetch_sub(1, Release) != LOCKED { self.mutex.state.store(UNLOCKED, Relaxed);"),
+    ]),
     failing("spins-and-wakes-nobody", "deadlock", &[SPIN_FIRST, (WAKE, "")]),
     failing("spins-for-ever", "loops without end",
         &[(SLEEP, "while self.state.load(Relaxed) != LOCKED { std::hint::spin_loop(); }")]),
