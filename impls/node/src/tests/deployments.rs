@@ -288,8 +288,8 @@ async fn the_version_survives_a_crash_and_an_editor_and_is_never_guessed() {
     assert_eq!(fs::read(&file).unwrap(), before);
 }
 
-/// Never regenerate these folders. The only member of each applied 1 with version 0, and stopped. It
-/// then applied 2 and 3 with version 1, and was killed. Release 0.3.0 wrote `ec854027-*`, with a
+/// Never regenerate these folders. The only member of each applied 1 with version 0, and stopped.
+/// It then applied 2 and 3 with version 1, and was killed. Release 0.3.0 wrote `ec854027-*`, with a
 /// digest, and with a stop between 2 and 3.
 #[tokio::test]
 async fn a_stored_folder_keeps_its_version() {
