@@ -63,7 +63,9 @@ macro_rules! atomic {
             #[deprecated = "use `compare_exchange` or `compare_exchange_weak`"]
             #[expect(deprecated, reason = "it stands in for a deprecated method")]
             #[track_caller]
-            pub fn compare_and_swap(&self, current: $value, new: $value, order: Ordering) -> $value {
+            pub fn compare_and_swap(
+                &self, current: $value, new: $value, order: Ordering,
+            ) -> $value {
                 self.write(|| self.0.compare_and_swap(current, new, order))
             }
 

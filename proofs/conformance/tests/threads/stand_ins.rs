@@ -86,7 +86,8 @@ mod rare_items {
             *LazyLock::force_mut(&mut lazy) += 1;
             thread_local!(static LOCAL: Cell<u8> = const { Cell::new(3) });
             LOCAL.update(|it| it + 1);
-            let cells = (OnceLock::from(1).clone(), lazy, LOCAL.get(), Barrier::new(0).wait().is_leader());
+            let is_leader = Barrier::new(0).wait().is_leader();
+            let cells = (OnceLock::from(1).clone(), lazy, LOCAL.get(), is_leader);
             format!("{swapped:?} {number:?} {pointer:p} {is_notified} {cells:?}")
         }};
     }

@@ -3,7 +3,8 @@
 //!
 //! In a check they keep its promises, which differ from std's. No lock is poisoned, and a fair
 //! unlock hands the lock to the thread that has waited longest. A wait never ends spuriously, and
-//! reports no timeout after its notification. `notify_one` wakes the thread that has waited longest.
+//! reports no timeout after its notification. `notify_one` wakes the thread that has waited
+//! longest.
 //!
 //! Deadlines are [stand-ins](super::time::Instant) too. The raw locks and the `Arc` guards have no
 //! stand-ins.

@@ -41,7 +41,7 @@ impl<'a, S: Debug, C, R: 'static> Narrator<'a, S, C, R> {
         let mut before = None;
         for (event, hidden) in essential(events) {
             self.add(before.filter(|it: &&Event| it.thread == event.thread), event);
-            before = Some(event).filter(|_| hidden == 0);
+            before = (hidden == 0).then_some(event);
             if hidden > 0 {
                 let steps = counted(hidden, "further step");
                 self.sentences.push(vec![format!("... {steps}, not shown")]);

@@ -1,6 +1,7 @@
 //! Published async primitives under `Test::lock`, `Test::channel` and a model of a notification.
 
-/// Adds the four usual methods of a channel. `$some` turns the result of a receive into an `Option`.
+/// Adds the four usual methods of a channel. `$some` turns the result of a receive into an
+/// `Option`.
 macro_rules! channel {
     ($new:expr, $send:ident, $recv:ident $(, $some:ident)?) => {
         $new.send(async |tx, value| tx.$send(value).await.is_ok())

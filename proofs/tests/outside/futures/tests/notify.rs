@@ -19,7 +19,7 @@ enum Got {
 }
 
 #[derive(Clone, Debug, Default, Hash, PartialEq)]
-struct State {
+pub struct State {
     has_permit: bool,
     waiters: Vec<(usize, Got)>,
 }

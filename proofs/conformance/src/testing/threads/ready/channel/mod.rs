@@ -242,7 +242,8 @@ fn script(rng: &mut Rng, initial: &State, thread: usize, mut drawn: Vec<Call>) -
         drawn.truncate(MOST_SENDS / senders.count());
     }
 
-    // Little happens after a close or a hang-up, so most of those are left out unless they are last.
+    // Little happens after a close or a hang-up, so most of those are left out unless they are
+    // last.
     let last = drawn.pop();
     drawn.retain(|call| *call != Call::HangUp && (*call != Call::Close || rng.permille(200)));
     drawn.extend(last);

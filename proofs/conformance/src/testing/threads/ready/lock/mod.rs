@@ -165,7 +165,10 @@ impl<L> Lock<L> {
 
     /// Returns the reason why the description cannot be checked, if any.
     fn mistake(&self) -> Option<&'static str> {
-        let takes_permits = |call: &Call| matches!(call, Call::Acquire(it) | Call::Try(it) if matches!(it, Share::Permit | Share::Permits(_)));
+        let takes_permits = |call: &Call| match call {
+            Call::Acquire(it) | Call::Try(it) => matches!(it, Share::Permit | Share::Permits(_)),
+            Call::Release => false,
+        };
         if self.methods.is_empty() {
             return Some("the lock has no method: add one, as in `.lock(|it| it.lock())`");
         }
@@ -182,7 +185,8 @@ impl<L> fmt::Debug for Lock<L> {
 }
 
 /// Returns the script of a thread that was to make the `drawn` calls: a release follows each of its
-/// other calls. The last release is sometimes left out, because a guard that stays shows other bugs.
+/// other calls. The last release is sometimes left out, because a guard that stays shows other
+/// bugs.
 fn script(rng: &mut Rng, drawn: Vec<Call>) -> Vec<Call> {
     let acquisitions = drawn.into_iter().filter(|call| *call != Call::Release).take(6);
     let mut script: Vec<_> = acquisitions.flat_map(|call| [call, Call::Release]).collect();
@@ -193,8 +197,8 @@ fn script(rng: &mut Rng, drawn: Vec<Call>) -> Vec<Call> {
 }
 
 impl Test {
-    /// Checks a lock against a ready model, like [`futures`](Self::futures). [The guide](crate::ready)
-    /// has the model's promises.
+    /// Checks a lock against a ready model, like [`futures`](Self::futures).
+    /// [The guide](crate::ready) has the model's promises.
     ///
     /// The lock of each case is never dropped, so that guards and futures may borrow from it.
     pub fn lock<L>(&self, lock: Lock<L>) -> Report {
