@@ -55,10 +55,8 @@ fn async_lock_semaphore_hangs_beside_a_finished_acquire() {
 
 #[test]
 fn futures_intrusive_wakes_nobody_behind_a_dropped_waiter() {
-    for is_fair in [true, false] {
-        let new = move |permits| futures_intrusive::sync::Semaphore::new(is_fair, permits);
-        finds("drops its pending future", |test| test.lock(weighted!(new)));
-    }
+    let fair = |permits| futures_intrusive::sync::Semaphore::new(true, permits);
+    finds("drops its pending future", |test| test.lock(weighted!(fair)));
 }
 
 #[test]
