@@ -98,6 +98,18 @@ fn a_resumed_panic_is_ones_own_and_poisons_no_lock_that_outlives_it() {
 }
 
 #[test]
+fn a_panic_keeps_its_message_while_another_thread_still_unwinds() {
+    let report = check(|mutex: &Mutex<()>| {
+        let Ok(guard) = mutex.try_lock() else { return fails_under(|| Tidies(mutex)) };
+        std::mem::forget(guard);
+        (0..9).for_each(|_| thread::yield_now());
+        panic!("the holder has failed");
+    });
+    ends(&report, Violated, "the holder has failed");
+    assert!(!report.to_string().contains("never returns"), "{report}");
+}
+
+#[test]
 fn a_thread_that_joins_itself_panics() {
     let report = check(|(): &()| {
         let (sender, receiver) = bisim_conformance::stand_ins::sync::mpsc::channel();
