@@ -6,3 +6,4 @@ pub mod counter;
 pub mod lock;
 pub mod scheduler;
 pub mod sync;
+pub mod task;

@@ -52,8 +52,8 @@ pub use backend::{
     wake_one, yield_now,
 };
 pub(crate) use backend::{
-    Thread, ThreadId, has_room, local, note, random_below, set_local, thread_id, usual_stack,
-    with_room,
+    OnceLock, Thread, ThreadId, has_room, local, note, random_below, set_local, thread_id,
+    usual_stack, with_room,
 };
 pub use std::sync::atomic::Ordering;
 pub(crate) use waiting::{retry, spin_then_wait, spin_until};

@@ -29,6 +29,11 @@ impl<T> Buffer<T> {
         self.values.push_back(value);
     }
 
+    /// Puts a value back as the oldest.
+    pub(super) fn push_front(&mut self, value: T) {
+        self.values.push_front(value);
+    }
+
     pub(super) fn pop(&mut self) -> Option<T> {
         self.shrink();
         self.values.pop_front()

@@ -4,10 +4,8 @@ use std::ptr;
 use std::sync::Arc;
 
 use super::seat::{Caller, Seat};
+use super::sleepers::Sleepers;
 use super::waiter::Waiter;
-
-/// The seat of a call whose wait has ended, if its thread sleeps and must be woken.
-pub(super) type Sleeper<T> = Option<Arc<Seat<T>>>;
 
 /// A doubly linked list of seats in a vector. A call joins it, and leaves it from any place, in
 /// constant time. It keeps as many seats as calls have waited at once, and uses them again.
@@ -54,10 +52,16 @@ impl<T> Queue<T> {
 
     /// Appends a waiting call to the queue, and returns its seat, through which the call and its
     /// partner exchange the value. `value` is `Some` for a sender and `None` for a receiver.
-    pub(super) fn join(&mut self, caller: Caller, value: Option<T>) -> Arc<Seat<T>> {
+    /// A future that `has_lost` was first before, so it rejoins at the front.
+    pub(super) fn join(
+        &mut self,
+        caller: Caller,
+        has_lost: bool,
+        value: Option<T>,
+    ) -> Arc<Seat<T>> {
         // `places` holds the nodes of the linked list. Reuse a free node, or else add one.
         let index = self.free.first().unwrap_or(self.places.len());
-        let seat = Seat::new(caller, index, value);
+        let seat = Seat::new(caller, index, has_lost, value);
         if index == self.places.len() {
             self.places.push(Place {
                 seat: Arc::new(seat),
@@ -69,7 +73,7 @@ impl<T> Queue<T> {
             self.free.remove(&mut self.places, index);
             let old_seat = &mut self.places[index].seat;
             match Arc::get_mut(old_seat) {
-                // The previous call has left and taken its value, so this drops no `T`.
+                // The previous call has left and taken its value, so this drops no `T` or waker.
                 Some(unused) => *unused = seat,
                 // That call has yet to read its outcome, or to be woken. It keeps the old seat.
                 None => *old_seat = Arc::new(seat),
@@ -77,6 +81,10 @@ impl<T> Queue<T> {
         }
 
         self.waiting.push(&mut self.places, index);
+        if has_lost {
+            // The list is a ring, so its last place lies just before the first.
+            self.waiting.first = index;
+        }
         self.places[index].is_taken = true;
         Arc::clone(&self.places[index].seat)
     }
@@ -105,12 +113,17 @@ impl<T> Queue<T> {
     /// Completes the first call that still waits, and swaps `value` with the value in its seat: a
     /// receiver takes the value, and a sender supplies one. Removes that seat and those before it.
     ///
-    /// Returns `None` if no call waits, and `Some(None)` if the call's thread needs no wake-up.
-    pub(super) fn swap_with_first(&mut self, value: &mut Option<T>) -> Option<Sleeper<T>> {
+    /// Returns that call's waiter, or `None` if no call waits.
+    pub(super) fn swap_with_first(
+        &mut self,
+        value: &mut Option<T>,
+        to_wake: &mut Sleepers<T>,
+    ) -> Option<&Waiter> {
         loop {
             let seat = self.pop()?;
-            if let Some(asleep) = seat.meet(value) {
-                return Some(asleep.then(|| Arc::clone(seat)));
+            if to_wake.add(seat, seat.meet(value)) {
+                let index = seat.place;
+                return Some(self.places[index].seat.waiter());
             }
         }
     }

@@ -4,8 +4,9 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::shared::Shared;
-use super::{Closed, RecvTimeoutError, TryRecvError};
+use super::notified::Claim;
+use super::shared::{Shared, step};
+use super::{Closed, RecvFuture, RecvTimeoutError, TryRecvError};
 
 /// Receives values from a channel. Clones receive from the same one, each value in one of them.
 /// When the last of them is dropped, the channel is closed and the values in it are dropped.
@@ -24,6 +25,19 @@ impl<T> Receiver<T> {
     #[inline]
     pub fn recv(&self) -> Result<T, Closed> {
         self.shared.recv_or_wait(None).map_err(|_| Closed)
+    }
+
+    /// Like [`recv`](Self::recv), for a task on any runtime. [`RecvFuture`] says what happens if
+    /// the future is dropped.
+    ///
+    /// ```
+    /// let (sender, receiver) = bisim::channel::rendezvous();
+    /// std::thread::spawn(move || sender.send("from a thread"));
+    /// assert_eq!(bisim::task::block_on(receiver.recv_async()), Ok("from a thread"));
+    /// ```
+    #[inline]
+    pub fn recv_async(&self) -> RecvFuture<'_, T> {
+        RecvFuture::new(&self.shared)
     }
 
     /// Receives the oldest value if there is one at this moment. In a rendezvous channel there is
@@ -110,12 +124,14 @@ impl<T> Receiver<T> {
     /// Receives all values of a closed channel in one critical section, so that no other receiver
     /// gets a value between two of them.
     pub(crate) fn take_remaining(&self) -> impl Iterator<Item = T> {
-        let mut state = self.shared.lock();
-        debug_assert!(state.is_closed(), "an open channel may have senders to wake");
-        let mut values = Vec::with_capacity(state.len());
-        while let Ok((value, _)) = state.recv() {
-            values.push(value);
-        }
+        let values = step(self.shared.lock(), |state, to_wake| {
+            debug_assert!(state.is_closed(), "an open channel may get further values");
+            let mut values = Vec::with_capacity(state.len());
+            while let Ok(value) = state.recv(Claim::Any, to_wake) {
+                values.push(value);
+            }
+            values
+        });
         values.into_iter()
     }
 }

@@ -4,12 +4,15 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::case::{Case, Joined, Receive, Send};
+use super::case::{Handled, Receive, Send};
+use super::choice::{attempt, join, last_attempt, leave, try_now};
+use super::notified::Claim;
 use super::waiter::Waiter;
-use super::{Closed, Note, Receiver, Sender, Step};
-use crate::sync::{self, Deadline};
+use super::{Closed, Receiver, Sender};
+use crate::sync::Deadline;
 
-/// Waits for the first of several sends and receives that can take place, and does that one.
+/// Waits for the first of several sends and receives that can take place, and does that one. It
+/// blocks its thread; a task uses [`select!`](crate::select).
 ///
 /// ```
 /// use bisim::channel::{self, Select};
@@ -65,7 +68,7 @@ use crate::sync::{self, Deadline};
 /// locks all its channels at once, to confirm that no case is ready.
 #[must_use = "a select does nothing before it is waited for"]
 pub struct Select<'a, R> {
-    cases: Vec<Box<dyn Case<R> + 'a>>,
+    pub(super) cases: Vec<Box<dyn Handled<R> + 'a>>,
     /// The number of cases that are not off.
     cases_on: usize,
 }
@@ -83,7 +86,7 @@ impl<'a, R: 'a> Select<'a, R> {
         receiver: &'a Receiver<T>,
         then: impl FnOnce(Result<T, Closed>) -> R + 'a,
     ) -> Self {
-        self.cases.push(Box::new(Receive::new(&receiver.shared, then)));
+        self.cases.push(Box::new(Receive::new(receiver, then)));
         self.cases_on += 1;
         self
     }
@@ -112,7 +115,7 @@ impl<'a, R: 'a> Select<'a, R> {
         then: impl FnOnce(Result<(), Closed>) -> R + 'a,
     ) -> Self {
         self.cases_on += usize::from(slot.is_some());
-        self.cases.push(Box::new(Send::new(&sender.shared, slot, then)));
+        self.cases.push(Box::new(Send::new(sender, slot, then)));
         self
     }
 
@@ -150,56 +153,18 @@ impl<'a, R: 'a> Select<'a, R> {
 
     /// Performs one case and returns its index. Waits only if there is a `deadline`.
     fn choose(&mut self, deadline: Option<Deadline>) -> Option<usize> {
-        if let Some(case) = self.attempt() {
+        let Some(deadline) = deadline else { return try_now(&mut self.cases, self.cases_on) };
+        if let Some(case) = attempt(&mut self.cases, Claim::Unreserved) {
             return Some(case);
         }
-        match deadline {
-            // The attempt has tested the only case in one step.
-            None if self.cases_on <= 1 => return None,
-            None => {}
-            Some(deadline) => loop {
-                if let Some(case) = self.wait_in_queues(deadline) {
-                    return Some(case);
-                }
-                if deadline.has_passed() {
-                    break;
-                }
-            },
-        }
-        // The cases were tested one after the other, so one may have been ready at every moment.
-        // This loop repeats only if another thread makes a ready case unready before the attempt.
-        while self.has_ready_case() {
-            if let Some(case) = self.attempt() {
+        loop {
+            if let Some(case) = self.wait_in_queues(deadline) {
                 return Some(case);
             }
-        }
-        None
-    }
-
-    /// Returns whether a case is ready. Each channel stays locked until all are tested, so `false`
-    /// holds for all cases at the same moment.
-    fn has_ready_case(&mut self) -> bool {
-        // All selects lock in this order, and each channel once, so they cannot deadlock.
-        self.cases.sort_unstable_by_key(|case| case.serial());
-        let mut guards = Vec::with_capacity(self.cases.len());
-        for cases in self.cases.chunk_by(|one, other| one.serial() == other.serial()) {
-            let channel = cases[0].lock();
-            if cases.iter().any(|case| case.is_ready(&*channel)) {
-                return true;
+            if deadline.has_passed() {
+                return last_attempt(&mut self.cases);
             }
-            guards.push(channel);
         }
-        sync::note(|| Note { step: Step::Expire, seen: None });
-        false
-    }
-
-    /// Performs one of the ready cases, if there is one.
-    fn attempt(&mut self) -> Option<usize> {
-        // A Fisher-Yates shuffle: each ready case is equally likely to come first.
-        for last in (1..self.cases.len()).rev() {
-            self.cases.swap(last, sync::random_below(last + 1));
-        }
-        self.cases.iter_mut().position(|case| case.attempt())
     }
 
     /// Waits in the queues of all channels until a case completes, and then leaves the others.
@@ -207,15 +172,15 @@ impl<'a, R: 'a> Select<'a, R> {
     /// went away.
     fn wait_in_queues(&mut self, deadline: Deadline) -> Option<usize> {
         let call = Arc::new(Waiter::new());
-        let completed = match self.join(&call, !deadline.is_never()) {
+        let completed = match join(&mut self.cases, &call, !deadline.is_never()) {
             // A case was ready while the call joined the queues, and this thread has completed it.
             Some((case, true)) => {
-                self.leave(Some(case));
+                leave(&mut self.cases, Some(case));
                 return Some(case);
             }
             // A case was ready, but its partner was a select that then chose another case.
             Some((_, false)) => {
-                self.leave(None);
+                leave(&mut self.cases, None);
                 return None;
             }
             None => {
@@ -227,28 +192,9 @@ impl<'a, R: 'a> Select<'a, R> {
         };
 
         // The thread that completed a case has already removed it from its queue.
-        self.leave(completed.map(|(case, _)| case));
+        leave(&mut self.cases, completed.map(|(case, _)| case));
         let (case, outcome) = completed?;
-        self.cases[case].complete(outcome);
-        Some(case)
-    }
-
-    /// Joins each channel's queue, but stops at a case that is ready. Returns that case, and
-    /// whether it completed.
-    pub(super) fn join(&mut self, call: &Arc<Waiter>, timed: bool) -> Option<(usize, bool)> {
-        self.cases.sort_unstable_by_key(|case| case.serial());
-        self.cases.iter_mut().enumerate().find_map(|(number, case)| {
-            let own = u32::try_from(number).expect("a select has fewer cases than 2^32");
-            match case.join(call, own, timed) {
-                Joined::Ready { done } => Some((number, done)),
-                Joined::Waits => None,
-            }
-        })
-    }
-
-    fn leave(&mut self, except: Option<usize>) {
-        let others = self.cases.iter_mut().enumerate().filter(|(case, _)| Some(*case) != except);
-        others.for_each(|(_, other)| other.leave());
+        self.cases[case].complete(outcome).then_some(case)
     }
 }
 
@@ -266,8 +212,9 @@ impl<R> fmt::Debug for Select<'_, R> {
 
 #[cfg(all(test, not(any(model_loom, model_shuttle))))]
 mod tests {
-    use super::{Arc, Case, Duration, Joined, Select, Sender, Waiter};
+    use super::{Arc, Claim, Duration, Handled, Select, Sender, Waiter};
     use crate::channel::bounded;
+    use crate::channel::case::{Case, Joined};
     use crate::channel::state::Readiness;
     use crate::channel::waiter::Outcome;
     use crate::lock::MutexGuard;
@@ -278,7 +225,7 @@ mod tests {
     /// and the deadline passes.
     struct LosesPartner(Sender<u8>);
 
-    impl Case<u8> for LosesPartner {
+    impl Case for LosesPartner {
         fn serial(&self) -> u64 {
             self.0.shared.serial
         }
@@ -291,7 +238,7 @@ mod tests {
             false
         }
 
-        fn attempt(&mut self) -> bool {
+        fn attempt(&mut self, _: Claim) -> bool {
             false
         }
 
@@ -301,10 +248,18 @@ mod tests {
             Joined::Ready { done: false }
         }
 
+        fn number(&self) -> Option<usize> {
+            None
+        }
+
         fn leave(&mut self) {}
 
-        fn complete(&mut self, _: Outcome) {}
+        fn complete(&mut self, _: Outcome) -> bool {
+            true
+        }
+    }
 
+    impl Handled<u8> for LosesPartner {
         fn finish(self: Box<Self>) -> u8 {
             0
         }

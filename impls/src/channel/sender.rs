@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::shared::Shared;
-use super::{SendError, SendTimeoutError, TrySendError, WeakSender};
+use super::{SendError, SendFuture, SendTimeoutError, TrySendError, WeakSender};
 
 /// Sends values into a channel. Clones send into the same one, which is closed when the last of
 /// them is dropped.
@@ -25,6 +25,13 @@ impl<T> Sender<T> {
     #[inline]
     pub fn send(&self, value: T) -> Result<(), SendError<T>> {
         self.shared.send_or_wait(value, None).map_err(|error| SendError(error.into_inner()))
+    }
+
+    /// Like [`send`](Self::send), for a task on any runtime. [`SendFuture`] says what happens if
+    /// the future is dropped.
+    #[inline]
+    pub fn send_async(&self, value: T) -> SendFuture<'_, T> {
+        SendFuture::new(&self.shared, value)
     }
 
     /// Sends a value if that is possible at this moment. Into a rendezvous channel it is when a

@@ -1,15 +1,54 @@
 //! The calls of a channel: their steps under its lock, and how they wait outside of it.
 
+use std::sync::Arc;
 use std::time::Duration;
 
-use super::queue::{Queue, Sleeper};
+use super::notified::Claim;
+use super::queue::Queue;
 use super::seat::{Caller, Seat};
-use super::state::{Readiness, State};
+use super::sleepers::Sleepers;
+use super::state::{Readiness, State, note};
 use super::waiter::{Outcome, Waiter};
-use super::{Note, Step};
-use super::{RecvTimeoutError, SendTimeoutError, TryRecvError, TrySendError};
+use super::{
+    Closed, RecvTimeoutError, SendError, SendTimeoutError, Step, TryRecvError, TrySendError,
+};
 use crate::lock::{Mutex, MutexGuard};
 use crate::sync::{self, Deadline};
+
+/// The caller of a send or a receive that waits if it must.
+pub(super) enum Wait<'a, T> {
+    /// A thread, which has a deadline if `timed`.
+    Thread { timed: bool },
+    /// A future, in its first poll.
+    Future,
+    /// A future that was notified in this seat.
+    Notified(&'a Seat<T>),
+}
+
+impl<T> Wait<'_, T> {
+    /// Puts the caller into `queue`, and returns its seat.
+    #[inline]
+    fn join(&self, queue: &mut Queue<T>, value: Option<T>) -> Arc<Seat<T>> {
+        let (waiter, has_lost) = match self {
+            Self::Thread { .. } => (Waiter::new(), false),
+            Self::Future => (Waiter::for_future(), false),
+            Self::Notified(_) => (Waiter::for_future(), true),
+        };
+        queue.join(Caller::Plain(waiter), has_lost, value)
+    }
+
+    /// Returns whether the caller may give up. A future may be dropped at any moment.
+    fn is_timed(&self) -> bool {
+        !matches!(self, Self::Thread { timed: false })
+    }
+}
+
+/// The result of a receive on a channel that has not ended.
+pub(super) enum Received<T> {
+    Value(T),
+    /// The call has joined the queue, in this seat.
+    Waits(Arc<Seat<T>>),
+}
 
 /// The state that the handles of a channel share.
 pub(super) struct Shared<T> {
@@ -20,8 +59,8 @@ pub(super) struct Shared<T> {
 }
 
 impl<T> Shared<T> {
-    pub(super) fn new(capacity: Option<usize>) -> Self {
-        Self { state: Mutex::new(State::new(capacity)), serial: sync::serial() }
+    pub(super) fn new(state: State<T>) -> Self {
+        Self { state: Mutex::new(state), serial: sync::serial() }
     }
 
     #[inline]
@@ -36,40 +75,90 @@ impl<T> Shared<T> {
 
     #[inline]
     pub(super) fn try_send(&self, value: T) -> Result<(), TrySendError<T>> {
-        self.send_now(self.lock(), value)
+        self.send_now(self.lock(), value, Claim::Any)
     }
 
     #[inline]
     pub(super) fn try_recv(&self) -> Result<T, TryRecvError> {
-        self.recv_now(self.lock())
+        self.recv_now(self.lock(), Claim::Any)
     }
 
     /// Sends if that is possible at this moment, and frees the lock.
     #[inline]
     pub(super) fn send_now(
         &self,
-        mut state: MutexGuard<'_, State<T>>,
+        state: MutexGuard<'_, State<T>>,
         value: T,
+        claim: Claim,
     ) -> Result<(), TrySendError<T>> {
-        let result = state.send(value);
-        if let Err(TrySendError::Full(_)) = result {
-            state.note(Step::Full);
-        }
-        drop(state);
-        result.map(wake)
+        step(state, |state, to_wake| {
+            let result = state.send(value, claim, to_wake);
+            if let Err(TrySendError::Full(_)) = result {
+                state.note(Step::Full);
+            }
+            result
+        })
     }
 
     /// Receives if that is possible at this moment, and frees the lock.
     #[inline]
-    pub(super) fn recv_now(&self, mut state: MutexGuard<'_, State<T>>) -> Result<T, TryRecvError> {
-        let result = state.recv();
-        if let Err(TryRecvError::Empty) = result {
-            state.note(Step::Empty);
-        }
-        drop(state);
-        let (value, to_wake) = result?;
-        wake(to_wake);
-        Ok(value)
+    pub(super) fn recv_now(
+        &self,
+        state: MutexGuard<'_, State<T>>,
+        claim: Claim,
+    ) -> Result<T, TryRecvError> {
+        step(state, |state, to_wake| {
+            let result = state.recv(claim, to_wake);
+            if let Err(TryRecvError::Empty) = result {
+                state.note(Step::Empty);
+            }
+            result
+        })
+    }
+
+    /// Sends a value, or else joins the queue of senders and returns the seat there.
+    #[inline]
+    pub(super) fn send_or_join(
+        &self,
+        value: T,
+        wait: Wait<'_, T>,
+    ) -> Result<Option<Arc<Seat<T>>>, SendError<T>> {
+        step(self.lock(), |state, to_wake| {
+            let claim = match wait {
+                Wait::Notified(seat) => state.resume_send(seat),
+                _ => Claim::Unreserved,
+            };
+            let value = match state.send(value, claim, to_wake) {
+                Ok(()) => return Ok(None),
+                Err(TrySendError::Closed(value)) => return Err(SendError(value)),
+                Err(TrySendError::Full(value)) => value,
+            };
+
+            // No other thread can come between the test and the queue, because the lock is held.
+            let seat = wait.join(&mut state.senders, Some(value));
+            state.note(Step::WaitToSend { timed: wait.is_timed() });
+            Ok(Some(seat))
+        })
+    }
+
+    /// Receives a value, or else joins the queue of receivers.
+    #[inline]
+    pub(super) fn recv_or_join(&self, wait: Wait<'_, T>) -> Result<Received<T>, Closed> {
+        step(self.lock(), |state, to_wake| {
+            let claim = match wait {
+                Wait::Notified(seat) => state.resume_recv(seat),
+                _ => Claim::Unreserved,
+            };
+            match state.recv(claim, to_wake) {
+                Ok(value) => return Ok(Received::Value(value)),
+                Err(TryRecvError::Closed) => return Err(Closed),
+                Err(TryRecvError::Empty) => {}
+            }
+
+            let seat = wait.join(&mut state.receivers, None);
+            state.note(Step::WaitToReceive { timed: wait.is_timed() });
+            Ok(Received::Waits(seat))
+        })
     }
 
     /// Sends a value, or else waits in the queue of senders: for at most `timeout`, if there is
@@ -79,23 +168,11 @@ impl<T> Shared<T> {
         value: T,
         timeout: Option<Duration>,
     ) -> Result<(), SendTimeoutError<T>> {
-        let mut state = self.lock();
-        let value = match state.send(value) {
-            Ok(to_wake) => {
-                drop(state);
-                wake(to_wake);
-                return Ok(());
-            }
-            Err(TrySendError::Closed(value)) => return Err(SendTimeoutError::Closed(value)),
-            Err(TrySendError::Full(value)) => value,
-        };
-        // No other thread can come between the look and the queue, because the lock is held.
-        let seat = state.senders.join(Caller::Plain(Waiter::new()), Some(value));
-        state.note(Step::WaitToSend { timed: timeout.is_some() });
-        drop(state);
+        let closed = |SendError(value)| SendTimeoutError::Closed(value);
+        let wait = Wait::Thread { timed: timeout.is_some() };
+        let Some(seat) = self.send_or_join(value, wait).map_err(closed)? else { return Ok(()) };
         match self.wait(&seat, timeout, |state| &mut state.senders) {
-            Some(Outcome::Met) => Ok(()),
-            Some(Outcome::Closed) => Err(SendTimeoutError::Closed(seat.take())),
+            Some(outcome) => self.finish_send(&seat, outcome).map_err(closed),
             None => Err(SendTimeoutError::Timeout(seat.take())),
         }
     }
@@ -103,22 +180,14 @@ impl<T> Shared<T> {
     /// Receives a value, or else waits in the queue of receivers: for at most `timeout`, if there
     /// is one.
     pub(super) fn recv_or_wait(&self, timeout: Option<Duration>) -> Result<T, RecvTimeoutError> {
-        let mut state = self.lock();
-        match state.recv() {
-            Ok((value, to_wake)) => {
-                drop(state);
-                wake(to_wake);
-                return Ok(value);
-            }
-            Err(TryRecvError::Closed) => return Err(RecvTimeoutError::Closed),
-            Err(TryRecvError::Empty) => {}
-        }
-        let seat = state.receivers.join(Caller::Plain(Waiter::new()), None);
-        state.note(Step::WaitToReceive { timed: timeout.is_some() });
-        drop(state);
+        let closed = |Closed| RecvTimeoutError::Closed;
+        let wait = Wait::Thread { timed: timeout.is_some() };
+        let seat = match self.recv_or_join(wait).map_err(closed)? {
+            Received::Value(value) => return Ok(value),
+            Received::Waits(seat) => seat,
+        };
         match self.wait(&seat, timeout, |state| &mut state.receivers) {
-            Some(Outcome::Met) => Ok(seat.take()),
-            Some(Outcome::Closed) => Err(RecvTimeoutError::Closed),
+            Some(outcome) => self.finish_recv(&seat, outcome).map_err(closed),
             None => Err(RecvTimeoutError::Timeout),
         }
     }
@@ -147,18 +216,68 @@ impl<T> Shared<T> {
             }
         };
 
-        sync::note(|| Note { step: Step::Return, seen: None });
+        note(Step::Return);
         Some(outcome)
+    }
+
+    /// Returns the result of a send that a receiver or a close has ended.
+    pub(super) fn finish_send(&self, seat: &Seat<T>, outcome: Outcome) -> Result<(), SendError<T>> {
+        if seat.waiter().is_future() {
+            note(Step::Return);
+        }
+        if outcome == Outcome::Met { Ok(()) } else { Err(SendError(seat.take())) }
+    }
+
+    /// Returns the result of a receive that a sender or a close has ended.
+    pub(super) fn finish_recv(&self, seat: &Seat<T>, outcome: Outcome) -> Result<T, Closed> {
+        match (seat.waiter().is_future(), outcome) {
+            (true, Outcome::Met) => step(self.lock(), State::end_loan),
+            (true, _) => note(Step::Return),
+            (false, _) => {}
+        }
+        if outcome == Outcome::Met { Ok(seat.take()) } else { Err(Closed) }
+    }
+
+    /// Withdraws the send of a dropped future. Returns its value, unless a receiver has taken it.
+    pub(super) fn cancel_send(&self, seat: &Seat<T>) -> Option<T> {
+        let outcome = self.cancel(seat, |state| &mut state.senders, State::abandon_send);
+        (outcome != Some(Outcome::Met)).then(|| seat.take())
+    }
+
+    /// Withdraws the receive of a dropped future.
+    pub(super) fn cancel_recv(&self, seat: &Seat<T>) {
+        self.cancel(seat, |state| &mut state.receivers, State::abandon_recv);
+    }
+
+    /// Takes the seat of a dropped future out of its queue. If another call has ended the wait with
+    /// this seat, lets `abandon` pass on what the future holds, and returns that outcome.
+    fn cancel(
+        &self,
+        seat: &Seat<T>,
+        queue_of: fn(&mut State<T>) -> &mut Queue<T>,
+        abandon: fn(&mut State<T>, &Seat<T>, Outcome, &mut Sleepers<T>),
+    ) -> Option<Outcome> {
+        let outcome = step(self.lock(), |state, to_wake| {
+            let outcome = seat.give_up();
+            if let Some(outcome) = outcome {
+                abandon(state, seat, outcome, to_wake);
+            } else {
+                queue_of(state).leave(seat);
+                state.note(Step::Expire);
+            }
+            outcome
+        });
+        seat.waiter().replace_waker(None);
+        outcome
     }
 
     /// Closes the channel, and says whether it was open.
     pub(super) fn close(&self) -> bool {
-        let mut state = self.lock();
-        let was_open = !state.is_closed();
-        let to_wake = state.close();
-        drop(state);
-        to_wake.iter().for_each(|seat| seat.waiter().wake());
-        was_open
+        step(self.lock(), |state, to_wake| {
+            let was_open = !state.is_closed();
+            state.close(to_wake);
+            was_open
+        })
     }
 
     /// Drops one sending handle. The last one closes the channel.
@@ -188,9 +307,15 @@ impl<T> Shared<T> {
     }
 }
 
-#[inline]
-fn wake<T>(to_wake: Sleeper<T>) {
-    if let Some(seat) = to_wake {
-        seat.waiter().wake();
-    }
+/// Runs `section` under the lock, frees the lock, and only then wakes the calls that it has served.
+#[inline(always)]
+pub(super) fn step<T, R>(
+    mut state: MutexGuard<'_, State<T>>,
+    section: impl FnOnce(&mut State<T>, &mut Sleepers<T>) -> R,
+) -> R {
+    let mut to_wake = Sleepers::new();
+    let result = section(&mut state, &mut to_wake);
+    drop(state);
+    to_wake.wake();
+    result
 }

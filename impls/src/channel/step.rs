@@ -1,6 +1,7 @@
 //! The steps of a channel that a schedule explorer sees: one critical section each.
 
-/// A step of a thread. Its name is that of the action in the model `channel`.
+/// A step of a thread. Its name is that of the action in the model `channel`, except for the last
+/// three, which occur only with futures.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub enum Step {
@@ -33,11 +34,17 @@ pub enum Step {
     },
     /// The channel is closed, which ends all waits.
     Close,
-    /// The deadline of a waiting thread has passed, or a select ends because no case is ready. In
-    /// both cases the thread gives up, and no value moves.
+    /// The deadline of a waiting thread has passed, a waiting future is dropped, or a select ends
+    /// because no case is ready. In each case the call gives up, and no value moves.
     Expire,
     /// A thread whose wait another thread has ended goes on.
     Return,
+    /// A notified future tries again. A further step of the same critical section has the result.
+    Resume,
+    /// A future is dropped after another call has ended its wait.
+    Abandon,
+    /// A critical section that began with another step has served the waiting calls.
+    Settle,
 }
 
 /// The visible state of a channel.
@@ -54,7 +61,8 @@ pub struct Seen {
     pub closed: bool,
 }
 
-/// A step, and the channel after it. `Return` and the `Expire` of a select see no channel.
+/// A step, and the channel after it. `Return`, `Resume`, `Abandon` and the `Expire` of a select see
+/// no channel.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct Note {

@@ -1,6 +1,8 @@
 //! What people expect who know Go's channels, on real threads.
 
 mod costs;
+mod futures;
+mod task_selects;
 
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
@@ -9,6 +11,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use super::choice::join;
 use super::waiter::Waiter;
 use super::{
     Closed, Receiver, RecvTimeoutError, Select, SendError, SendTimeoutError, Sender, TryRecvError,
@@ -427,7 +430,7 @@ fn a_select_does_at_once_what_has_become_ready_while_it_joined() {
     let mut select = Select::new().send(&two, &mut slot, |_| 0).recv(&from_two, Result::unwrap);
     select = select.recv(&from_one, |_| 1);
     // The channels were made in this order: the first is waited in, the second is ready.
-    assert_eq!(select.join(&call, false).map(|(_, done)| done), Some(true));
+    assert_eq!(join(&mut select.cases, &call, false).map(|(_, done)| done), Some(true));
     assert!(from_two.is_empty() && !call.waits() && waiting_receivers(&from_one) == 1);
     assert_eq!(one.try_send(3), Ok(()), "a wait that was given up is passed over");
     drop(select);

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::channel::{Receiver, Sender, bounded};
+use crate::channel::{Receiver, Sender, first_come};
 
 /// A lock built from a channel of capacity 1. A thread acquires the lock by sending a token, and
 /// releases it by receiving the token. Go programs use this idiom when they need a timeout
@@ -18,9 +18,10 @@ use crate::channel::{Receiver, Sender, bounded};
 ///
 /// # When to use it
 ///
-/// Rarely: it behaves like a [`Mutex`](super::Mutex) without data, and costs several times as much.
-/// It shows that a channel is enough to build a lock. Only the holder can release the lock, by
-/// dropping its [`Token`]. A thread that panics drops its token too.
+/// Use it if a task must hold a lock across an `await`. Threads and tasks get it in the order in
+/// which they began to wait. Otherwise prefer a [`Mutex`](super::Mutex), which costs several times
+/// less. Only the holder can release the lock, by dropping its [`Token`]. A thread that panics
+/// drops its token too.
 ///
 /// Source: the usual Go idiom, a `chan struct{}` of capacity 1.
 #[derive(Debug)]
@@ -39,11 +40,12 @@ pub struct Token<'a> {
 impl TokenLock {
     /// Creates an unlocked lock.
     pub fn new() -> Self {
-        let (put, taken) = bounded(1);
+        let (put, taken) = first_come();
         Self { put, taken }
     }
 
-    /// Tries to acquire the lock without blocking. Returns `None` if it is held.
+    /// Tries to acquire the lock without blocking. Returns `None` if it is held, or if a task is
+    /// about to take its turn.
     #[must_use = "the lock is released at once if the token is not kept"]
     pub fn acquire(&self) -> Option<Token<'_>> {
         // Create the token only on success: dropping one frees the lock.
@@ -53,6 +55,16 @@ impl TokenLock {
     /// Acquires the lock, blocking until it is available.
     pub fn wait(&self) -> Token<'_> {
         self.put.send(()).expect("the lock itself holds the receiver");
+        Token { lock: self }
+    }
+
+    /// Like [`wait`](Self::wait), for a task on any runtime. The call takes its place in the queue
+    /// at its first poll.
+    ///
+    /// A dropped future passes its turn on. One that is woken, and then kept but never polled,
+    /// keeps all others from the lock.
+    pub async fn wait_async(&self) -> Token<'_> {
+        self.put.send_async(()).await.expect("the lock itself holds the receiver");
         Token { lock: self }
     }
 

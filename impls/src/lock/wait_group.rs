@@ -1,13 +1,16 @@
 //! A wait group, which lets threads wait for a set of tasks to finish.
 
+use std::panic::RefUnwindSafe;
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::sync::Ordering::{self, Acquire, Relaxed, Release};
-use crate::sync::{self, AtomicU32, Deadline, Waited};
+use super::Mutex;
+use crate::channel::{Receiver, Sender, rendezvous};
+use crate::sync::Ordering::{self, AcqRel, Acquire, Relaxed, Release};
+use crate::sync::{self, AtomicU32, Deadline, OnceLock, Waited};
 
-/// A counter of unfinished tasks. Threads can block until it reaches zero, as with Go's
-/// `sync.WaitGroup`.
+/// A counter of unfinished tasks. Threads and futures can wait until it reaches zero, as with
+/// Go's `sync.WaitGroup`.
 ///
 /// ```
 /// use bisim::lock::WaitGroup;
@@ -53,6 +56,8 @@ use crate::sync::{self, AtomicU32, Deadline, Waited};
 /// |---|---|---|---|
 /// | `done` | Release | the Acquire in `wait` | loom: a race on what the work has written |
 /// | `wait` | Acquire | the Release in `done` | loom: a race on what the work has written |
+/// | `wait_async` | Acquire | the Release in `done` | loom: the same race |
+/// | `wait_async` | Release | a fence in `done` | unchecked: `done` may miss the future |
 /// | `add` | Relaxed | nothing: the work has not begun | |
 ///
 /// `bisim conform wait-group --weaken` relaxes each of them in turn.
@@ -61,13 +66,22 @@ use crate::sync::{self, AtomicU32, Deadline, Waited};
 #[derive(Debug)]
 pub struct WaitGroup {
     working: AtomicU32,
+    /// The channel on which futures wait, and which the last `done` closes. The first future
+    /// creates the mutex, so a group without futures takes no lock.
+    futures: OnceLock<Mutex<Option<Signal>>>,
 }
+
+/// Both handles of a channel on which no value is sent.
+type Signal = (Sender<()>, Receiver<()>);
+
+// No code of a user runs while the mutex is locked.
+impl RefUnwindSafe for WaitGroup {}
 
 impl WaitGroup {
     sync::constructor! {
         /// Creates a group whose count is zero.
         pub fn new() -> Self {
-            Self { working: AtomicU32::new(0) }
+            Self { working: AtomicU32::new(0), futures: OnceLock::new() }
         }
     }
 
@@ -106,7 +120,7 @@ impl WaitGroup {
         Working { group: Group::Shared(Arc::clone(self)) }
     }
 
-    /// Marks one task as finished. Wakes all waiting threads if the count reaches zero.
+    /// Marks one task as finished. Wakes all waiters if the count reaches zero.
     ///
     /// # Panics
     /// Panics if the count is already zero. The count is then unchanged.
@@ -122,8 +136,19 @@ impl WaitGroup {
         let before = self.change(1, Release, |working| working.checked_sub(1));
         if before == Some(1) {
             sync::wake_all(&self.working);
+            self.wake_futures();
         }
         before.is_some()
+    }
+
+    /// Wakes the waiting futures, after this thread has brought the count to zero.
+    fn wake_futures(&self) {
+        // Acquire: pairs with the Release in `wait_async`. If a future has read the count before
+        // the decrement, this thread sees its mutex. The fence is std's, so that it changes no
+        // execution of loom that a trace has stored.
+        std::sync::atomic::fence(Acquire);
+        let signal = self.futures.get().and_then(|futures| futures.lock().take());
+        drop(signal);
     }
 
     /// Atomically applies `change` to the count, and returns the previous count. If `change`
@@ -155,6 +180,35 @@ impl WaitGroup {
     #[must_use = "the work is done only if this returns `true`"]
     pub fn wait_for(&self, timeout: Duration) -> bool {
         self.wait_until(Deadline::after(timeout))
+    }
+
+    /// Like [`wait`](Self::wait), for a task on any runtime. Dropping the future has no effect on
+    /// the group.
+    ///
+    /// ```
+    /// static GROUP: bisim::lock::WaitGroup = bisim::lock::WaitGroup::new();
+    ///
+    /// let working = GROUP.enter();
+    /// std::thread::spawn(move || drop(working));
+    /// bisim::task::block_on(GROUP.wait_async());
+    /// ```
+    pub async fn wait_async(&self) {
+        // Take the channel first, and read the count afterwards. Then a `done` that this read has
+        // missed closes the channel.
+        let mut closes_at_zero: Option<Receiver<()>> = None;
+        // Acquire: as in `wait_until`. Release: pairs with the fence in `wake_futures`.
+        while self.working.fetch_add(0, AcqRel) > 0 {
+            match closes_at_zero.take() {
+                Some(channel) => _ = channel.recv_async().await,
+                None => closes_at_zero = Some(self.subscribe()),
+            }
+        }
+    }
+
+    /// Returns a channel that the next `done` to reach zero closes.
+    fn subscribe(&self) -> Receiver<()> {
+        let mut signal = self.futures.get_or_init(|| Mutex::new(None)).lock();
+        signal.get_or_insert_with(rendezvous).1.clone()
     }
 
     /// Sleeps until the count is 0. Returns false if it is still not 0 after the deadline.

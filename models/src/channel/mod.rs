@@ -2,6 +2,7 @@
 
 pub mod blocking_queue;
 pub mod channel;
+pub mod channel_futures;
 pub mod fifo;
 pub mod rendezvous;
 pub mod select;

@@ -2,6 +2,7 @@
 
 pub mod channel;
 mod rendezvous;
+mod channel_futures;
 pub mod select;
 pub mod fifo;
 mod blocking_queue;
@@ -12,5 +13,11 @@ mod timeouts;
 use crate::shared::entry::Entry;
 
 /// The targets of this family, in reading order.
-pub(crate) const ENTRIES: &[Entry] =
-    &[channel::ENTRY, rendezvous::ENTRY, select::ENTRY, fifo::ENTRY, blocking_queue::ENTRY];
+pub(crate) const ENTRIES: &[Entry] = &[
+    channel::ENTRY,
+    rendezvous::ENTRY,
+    channel_futures::ENTRY,
+    select::ENTRY,
+    fifo::ENTRY,
+    blocking_queue::ENTRY,
+];

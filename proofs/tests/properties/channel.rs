@@ -29,6 +29,19 @@
 //!   these and shuttle's schedule.
 //! - Mapping: `proofs/src/channel/channel/mapping.rs`
 //!
+//! # channel-futures
+//!
+//! - Tests: `channel_futures::explored`, `channel_futures::interleaved`,
+//!   `channel_futures::sampled`, `channel_futures::mutants`
+//! - Model: `models/src/channel/channel_futures.rs`
+//! - Code: `impls/src/channel/future.rs`, `impls/src/channel/state.rs`,
+//!   `impls/src/channel/async_select.rs`
+//! - Property: `sampled` in `proofs/conformance/src/threads/sample.rs`
+//! - Generator: `sampled` in `proofs/src/channel/channel_futures/scenarios/mod.rs`
+//! - Cases: 3 or 4 threads with futures, 1 to 4 calls each, the last closes; and others. proptest
+//!   draws these and shuttle's schedule.
+//! - Mapping: `proofs/src/channel/channel_futures/mapping.rs`
+//!
 //! # select
 //!
 //! - Tests: `select::explored`, `select::interleaved`, `select::sampled`, `select::mutants`

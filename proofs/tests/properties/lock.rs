@@ -80,7 +80,7 @@
 //! - Model: `models/src/lock/wait_group.rs`
 //! - Code: `impls/src/lock/wait_group.rs`
 //! - Property: `sampled` in `proofs/conformance/src/threads/sample.rs`
-//! - Generator: `sampled` in `proofs/conformance/src/threads/algorithm.rs`
+//! - Generator: `sampled` in `proofs/src/lock/wait_group/scenarios.rs`
 //! - Cases: 2 to 4 threads, 1 to 4 calls each. proptest draws these and shuttle's schedule.
 //! - Mapping: `proofs/src/lock/wait_group/mapping.rs`
 //!

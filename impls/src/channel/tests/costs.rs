@@ -11,8 +11,10 @@ use proptest::collection::vec;
 use proptest::prelude::{any, proptest};
 
 use super::{until, waiting_receivers, waiting_senders};
+use crate::channel::notified::Claim;
 use crate::channel::queue::Queue;
 use crate::channel::seat::{Caller, Seat};
+use crate::channel::sleepers::Sleepers;
 use crate::channel::waiter::Waiter;
 use crate::channel::{Receiver, Select, Sender, bounded, rendezvous};
 use crate::sync::watchdog::watched;
@@ -62,7 +64,7 @@ fn visits(work: impl FnOnce()) -> usize {
 
 /// A call that waits without a thread.
 fn seated<T>(queue: &mut Queue<T>, value: Option<T>) -> Arc<Seat<T>> {
-    queue.join(Caller::Plain(Waiter::new()), value)
+    queue.join(Caller::Plain(Waiter::new()), false, value)
 }
 
 #[test]
@@ -106,12 +108,12 @@ fn a_stale_case_is_passed_over_once_and_keeps_its_value() {
 fn a_seat_is_used_again_when_its_call_has_gone_and_not_before() {
     let mut queue = Queue::new();
     let slow = seated(&mut queue, None);
-    queue.swap_with_first(&mut Some(1)).unwrap();
+    queue.swap_with_first(&mut Some(1), &mut Sleepers::new()).unwrap();
     let next = Arc::as_ptr(&seated(&mut queue, None));
     queue.leave(&slow);
     assert_eq!((queue.len(), slow.waiter().waits(), slow.take()), (1, false, 1));
     for value in 0..100 {
-        queue.swap_with_first(&mut None).unwrap();
+        queue.swap_with_first(&mut None, &mut Sleepers::new()).unwrap();
         let seat = seated(&mut queue, Some(value));
         assert_eq!((Arc::as_ptr(&seat), seat.place, seat.take()), (next, 0, value));
     }
@@ -125,7 +127,9 @@ fn a_receiver_has_its_value_while_another_thread_has_the_lock() {
             let thread = scope.spawn(|| receiver.recv());
             until(|| waiting_receivers(&receiver) == 1);
             let mut state = sender.shared.lock();
-            state.send(7).unwrap().iter().for_each(|seat| seat.waiter().wake());
+            let mut to_wake = Sleepers::new();
+            state.send(7, Claim::Any, &mut to_wake).unwrap();
+            to_wake.wake();
             until(|| thread.is_finished());
             assert_eq!(thread.join().unwrap(), Ok(7));
         });

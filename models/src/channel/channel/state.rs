@@ -40,7 +40,7 @@ pub struct Thread {
 
 impl Thread {
     /// The call under way is over.
-    pub(super) fn end(&mut self) {
+    pub(in crate::channel) fn end(&mut self) {
         *self = Self { pc: Pc::Idle, timed: false, rounds: self.rounds };
     }
 }

@@ -104,6 +104,9 @@ fn critical_section(step: ChannelStep) -> String {
         ChannelStep::Close => "closes a channel",
         ChannelStep::Expire => "gives up its send or receive",
         ChannelStep::Return => "goes on after its wait on a channel",
+        ChannelStep::Resume => "polls its notified future",
+        ChannelStep::Abandon => "drops its woken future",
+        ChannelStep::Settle => "has served the waiting calls",
     };
     phrase.to_owned()
 }

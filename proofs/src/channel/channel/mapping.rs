@@ -44,8 +44,8 @@ fn seen(state: &State) -> ChannelSeen {
 }
 
 /// Returns the model's action for `step` on `thread`.
-pub(super) fn action_of(thread: u8, step: ChannelStep) -> Action {
-    match step {
+pub(super) fn action_of(thread: u8, step: ChannelStep) -> Result<Action, Reason> {
+    Ok(match step {
         ChannelStep::Put => Action::Put { thread },
         ChannelStep::Hand => Action::Hand { thread },
         ChannelStep::Full => Action::Full { thread },
@@ -59,11 +59,14 @@ pub(super) fn action_of(thread: u8, step: ChannelStep) -> Action {
         ChannelStep::Close => Action::Close { thread },
         ChannelStep::Expire => Action::Expire { thread },
         ChannelStep::Return => Action::Return { thread },
-    }
+        ChannelStep::Resume | ChannelStep::Abandon | ChannelStep::Settle => {
+            return Err("only a future takes this step".into());
+        }
+    })
 }
 
 /// Compares the channel after a step with the model's.
-pub(super) fn agrees(noted: &Noted, state: &State) -> Result<(), Reason> {
+pub(in crate::channel) fn agrees(noted: &Noted, state: &State) -> Result<(), Reason> {
     noted.seen.map_or(Ok(()), |code| same("the channel is", code, seen(state)))
 }
 
@@ -73,7 +76,7 @@ impl<M: Buffered> Mapping<ChannelAlgorithm<M>> for ChannelMapping {
         at: &At<'_, ChannelAlgorithm<M>>,
         noted: &Noted,
     ) -> Result<Vec<Action>, Reason> {
-        Ok(vec![action_of(at.number(), noted.step)])
+        Ok(vec![action_of(at.number(), noted.step)?])
     }
 
     fn agrees(&mut self, at: &At<'_, ChannelAlgorithm<M>>, noted: &Noted) -> Result<(), Reason> {

@@ -13,12 +13,13 @@ use crate::evidence::Target;
 use crate::refinement::Edges;
 use crate::shared::entry::Entry;
 use crate::threads::{ShippedConstants, Threads};
-use scenarios::token_lock::TokenLockAlgorithm;
 
+pub(super) use mapping::agrees;
 pub use mapping::{Buffered, ChannelAlgorithm, ChannelMapping};
+pub(super) use scenarios::token_lock::{Guarded, TokenLockAlgorithm, Tokens};
 pub use scenarios::{
-    Adapter, Call, Capacity, LoomChannel, SelectAlgorithm, ShuttleChannel, StdChannel, Tracked,
-    Values, on,
+    Adapter, Call, Capacity, LoomChannel, Polls, SelectAlgorithm, ShuttleChannel, StdChannel,
+    Tracked, Values, on,
 };
 
 pub(crate) const ENTRY: Entry =

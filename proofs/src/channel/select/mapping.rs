@@ -176,7 +176,7 @@ impl Progress {
             WaitToReceive { .. } => Some(Action::Join { thread, case: receive }),
             Close => Some(Action::Close { thread, channel }),
             Expire => Some(Action::GiveUp { thread }),
-            Return => None,
+            Return | ChannelStep::Resume | ChannelStep::Abandon | ChannelStep::Settle => None,
         }
     }
 

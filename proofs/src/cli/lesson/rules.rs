@@ -46,7 +46,7 @@ pub(super) fn against(target: &str, slug: &str) -> Vec<Rule> {
 /// Returns the path of the chapter that explains `target`.
 pub(super) fn chapter(target: &str) -> String {
     let name = match target {
-        "rendezvous" | "fifo" => "channel",
+        "rendezvous" | "channel-futures" | "fifo" => "channel",
         "blocking-queue" => "condvar",
         "shared-counter" | "striped-counter" => "counter",
         "task-queue" | "sleep-protocol" | "fork-join" => "executor",

@@ -1,6 +1,9 @@
 //! Maps the wait group's atomic operations to the model's actions. An increment is `Add`, a
 //! decrement is `Done`, a waiter's read is `Look`, and futex calls are `Sleep`, `Refuse`, `Expire`
 //! and `WakeAll`. The check compares the count, the sleeping threads and each call's result.
+//!
+//! A future takes only the `Look` that reads 0. Its other reads, and all steps of the channel on
+//! which it waits, are stutters.
 
 use bisim_models::lock::wait_group::{Action, Pc, State};
 use serde::{Deserialize, Serialize};
@@ -17,6 +20,8 @@ pub enum Call {
     Wait,
     /// Blocks until the wait group's count is 0 or a deadline passes.
     TimedWait,
+    /// Awaits a future until the wait group's count is 0.
+    AsyncWait,
 }
 
 /// The conformance check of the wait group against its model.
@@ -28,6 +33,11 @@ pub struct WaitGroupAlgorithm;
 #[derive(Clone, Copy, Debug, Default)]
 pub struct WaitGroupMapping;
 
+/// Returns whether `step` is on another word than the count, in a scenario with a future.
+fn is_of_futures(at: &At<'_, WaitGroupAlgorithm>, step: &Atomic) -> bool {
+    step.object > 0 && at.scenario.calls.iter().flatten().any(|call| *call == Call::AsyncWait)
+}
+
 impl Mapping<WaitGroupAlgorithm> for WaitGroupMapping {
     fn actions(
         &mut self,
@@ -37,6 +47,7 @@ impl Mapping<WaitGroupAlgorithm> for WaitGroupMapping {
         use Operation::{CompareExchange, Expire, Refuse, Sleep, Swap, WakeAll};
         let (thread, working) = (at.number(), u32::from(at.state.working));
         let action = match step.operation {
+            _ if is_of_futures(at, step) => return Ok(Vec::new()),
             Swap { old: seen, .. }
             | CompareExchange { old: seen, .. }
             | Sleep { word: seen, .. }
@@ -45,6 +56,7 @@ impl Mapping<WaitGroupAlgorithm> for WaitGroupMapping {
             {
                 return Err(format!("it read the count {seen}, in the model {working}").into());
             }
+            Swap { old: 1.., .. } if at.call()? == Call::AsyncWait => return Ok(Vec::new()),
             Swap { old, new } if old == new => Action::Look { thread },
             // The code retries a failed compare-exchange, so the model takes no step.
             CompareExchange { old, expected, .. } if old != expected => return Ok(Vec::new()),
@@ -80,6 +92,9 @@ impl Mapping<WaitGroupAlgorithm> for WaitGroupMapping {
     }
 
     fn agrees(&mut self, at: &At<'_, WaitGroupAlgorithm>, step: &Atomic) -> Result<(), Reason> {
+        if is_of_futures(at, step) {
+            return Ok(());
+        }
         same("the count is", step.word, at.state.working.into())?;
         same_sleepers(step, at.state.sleepers())
     }

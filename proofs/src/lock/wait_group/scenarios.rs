@@ -5,14 +5,17 @@ use std::sync::atomic::AtomicU32;
 use std::sync::atomic::Ordering::Relaxed;
 
 use bisim_models::lock::wait_group::WaitGroup;
+use proptest::collection::vec;
+use proptest::prelude::Strategy;
+use proptest::sample::select;
 
 use super::mapping::{Call, WaitGroupAlgorithm, WaitGroupMapping};
 use crate::threads::{
-    Algorithm, Atomic, Check, Group, Loom, Plain, Runtime, Scenario, Shuttle, Std, System, TIMEOUT,
-    Tell,
+    Algorithm, Atomic, Check, Compared, Group, Loom, Plain, Runtime, Samples, Scenario, Shuttle,
+    Std, Survivor, System, TIMEOUT, Tell,
 };
 
-use Call::{TimedWait, Wait, Work};
+use Call::{AsyncWait, TimedWait, Wait, Work};
 
 impl Algorithm for WaitGroupAlgorithm {
     type Model = WaitGroup;
@@ -27,6 +30,11 @@ impl Algorithm for WaitGroupAlgorithm {
 
     const CALLS: &'static [Call] = &[Work, Wait, TimedWait];
     const STALLED_CASES: u32 = 3;
+    const SOURCE: &'static str = "lock/wait_group.rs";
+    const SURVIVORS: &'static [Survivor] = &[(
+        "AcqRel of working.fetch_add in wait_async, lock/wait_group.rs, made Acquire",
+        "it pairs with a fence of std's, which loom does not see",
+    )];
 
     fn groups(quick: bool) -> Vec<Group<Self>> {
         let rounds = vec![
@@ -34,12 +42,31 @@ impl Algorithm for WaitGroupAlgorithm {
             Scenario::new([&[Work, Wait], &[Work, Wait]]),
             Scenario::new([&[Work, Work], &[TimedWait, Wait]]),
         ];
-        Group::usual(rounds, quick)
+        let futures = vec![
+            Scenario::new([&[Work], &[AsyncWait]]),
+            Scenario::new([&[Work, Work], &[AsyncWait]]),
+            Scenario::new([&[Work], &[AsyncWait], &[AsyncWait]]),
+        ];
+        let futures = Group::new("futures", futures).bounded(if quick { 2 } else { 3 });
+        let mut groups = Group::usual(rounds, quick);
+        groups.push(futures.compared(Compared::Steps));
+        groups
     }
 
+    fn sampled() -> Vec<Samples<Self>> {
+        let calls = vec(vec(select(vec![Work, Work, Wait, TimedWait, AsyncWait]), 1..=4), 2..=4);
+        let scenarios = calls.prop_map(|calls| Scenario { setup: (), calls });
+        vec![Samples::new("2 to 4 threads, 1 to 4 calls each", scenarios)]
+    }
+
+    /// The surviving ordering passes every execution, so the preemptions are bounded.
     fn weakened_in() -> Vec<Group<Self>> {
-        let two = Scenario::new([&[Work], &[Wait]]);
-        vec![Group::new("one wait", vec![two, Scenario::new([&[Work], &[Work], &[Wait]])])]
+        let scenarios = vec![
+            Scenario::new([&[Work], &[Wait]]),
+            Scenario::new([&[Work], &[Work], &[Wait]]),
+            Scenario::new([&[Work], &[AsyncWait]]),
+        ];
+        vec![Group::new("one wait", scenarios).bounded(2)]
     }
 }
 
@@ -63,6 +90,11 @@ pub trait Waits: Default + Send + Sync + 'static {
 
     /// Waits until no thread works or a deadline passes. Returns whether no thread works.
     fn timed_wait(&self) -> bool;
+
+    /// Awaits a future until no thread works. The default, for a mutant without futures, blocks.
+    fn async_wait(&self) {
+        self.wait();
+    }
 }
 
 macro_rules! waits {
@@ -96,6 +128,10 @@ macro_rules! waits {
 
             fn timed_wait(&self) -> bool {
                 self.wait_for(TIMEOUT)
+            }
+
+            fn async_wait(&self) {
+                $copy::task::block_on(self.wait_async());
             }
         }
     )*};
@@ -138,6 +174,8 @@ impl<R: Runtime, G: Waits> System<WaitGroupAlgorithm> for Working<R, G> {
         let ended = self.ended.load(Relaxed);
         if call == Wait {
             self.group.wait();
+        } else if call == AsyncWait {
+            self.group.async_wait();
         } else if !self.group.timed_wait() {
             return false;
         }

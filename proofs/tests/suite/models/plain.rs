@@ -49,6 +49,7 @@ fn stateright_checks_every_model_to_its_baseline() {
     let checks = [
         check::<channel::blocking_queue::BlockingQueue>,
         check::<channel::channel::Channel>,
+        check::<channel::channel_futures::WithFutures>,
         check::<channel::fifo::Fifo>,
         check::<channel::rendezvous::Rendezvous>,
         check::<channel::select::Select>,

@@ -3,7 +3,7 @@
 use super::{files, text};
 
 /// The modules for threads. Every other module of the library is checked, new ones too.
-const THREADS: [&str; 5] = ["channel/", "counter/", "lock/", "scheduler/", "sync"];
+const THREADS: [&str; 6] = ["channel/", "counter/", "lock/", "scheduler/", "sync", "task/"];
 /// The protocols within those modules.
 const WITHIN: [&str; 4] = ["/gossip/", "/replicated_counter/", "/lease_lock/", "/lease_queue/"];
 const FORBIDDEN: [&str; 7] =

@@ -10,7 +10,7 @@ use crate::channel::channel::{Adapter, Call, LoomChannel, Tracked};
 use crate::threads::{Loom, Runtime, Word};
 
 /// An atomic integer under loom, with futex operations.
-pub(super) type LoomWord = <Loom as Runtime>::Word;
+pub(in crate::channel) type LoomWord = <Loom as Runtime>::Word;
 
 /// A wrapper around the library's channel. A mutant overrides one function to seed a bug.
 pub trait Variant: Send + Sync + 'static {
@@ -38,7 +38,7 @@ impl Variant for Unchanged {}
 
 /// A mutant in which threads poll the channel, and sleep on an eventcount in between. Every call
 /// except `SILENT` advances the eventcount and wakes them.
-pub(super) trait Unannounced: Send + Sync + 'static {
+pub(in crate::channel) trait Unannounced: Send + Sync + 'static {
     /// The calls that wake no thread.
     const SILENT: Call;
 }

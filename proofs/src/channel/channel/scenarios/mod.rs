@@ -1,5 +1,6 @@
 //! The library's channels as systems under test, and the scenarios that are run on them.
 
+mod polls;
 mod selects;
 pub(super) mod token_lock;
 mod values;
@@ -17,6 +18,7 @@ use crate::threads::{
     Algorithm, Group, Noted, Samples, Scenario, ScenarioOf, Setup, model_of, possible,
 };
 
+pub use polls::Polls;
 pub use selects::SelectAlgorithm;
 pub use values::{Adapter, LoomChannel, ShuttleChannel, StdChannel, Tracked, Values};
 
@@ -39,12 +41,20 @@ pub enum Call {
     TimedRecv,
     /// Closes the channel.
     Close,
+    /// Sends a value with a future.
+    AsyncSend(Polls),
+    /// Receives a value with a future.
+    AsyncRecv(Polls),
+    /// Sends a value as the only case of a task's select.
+    SelectSend(Polls),
+    /// Receives a value as the only case of a task's select.
+    SelectRecv(Polls),
 }
 
 impl Call {
     /// Returns whether the call sends.
     pub fn sends(self) -> bool {
-        matches!(self, Send | TrySend | TimedSend)
+        matches!(self, Send | TrySend | TimedSend | Self::AsyncSend(_) | Self::SelectSend(_))
     }
 
     fn is_timed(self) -> bool {

@@ -2,12 +2,15 @@
 //! either side, and each value is received, given back or dropped once. The target `select`
 //! compares their steps with a model.
 
+use std::pin::pin;
 use std::sync::{Arc, Mutex};
 
 use bisim_loom::channel::{Receiver, Select, Sender, bounded, rendezvous};
+use bisim_loom::{select, task::block_on};
 use bisim_models::channel::channel::Channel;
 use serde::{Deserialize, Serialize};
 
+use super::Polls;
 use crate::threads::{
     Absent, Algorithm, Check, Compared, Group, Loom, Noted, Samples, Scenario, Setup, Shuttle,
     System, Tell, Unmapped,
@@ -25,6 +28,10 @@ pub enum Case {
     FirstOfTwo,
     /// A thread selects, and the last receiver closes the channel in which it might send.
     ClosedMeanwhile,
+    /// Like `TwoMeet`, for two tasks.
+    TwoTasksMeet,
+    /// Like `FirstOfTwo`, for a task whose first select is dropped when it is woken.
+    TaskRetries,
 }
 
 impl Setup for Case {
@@ -73,6 +80,8 @@ impl Algorithm for SelectAlgorithm {
             Scenario::with(Case::TwoMeet, [&[Selects], &[Selects]]),
             Scenario::with(Case::FirstOfTwo, [&[Selects], &[Sends], &[Sends]]),
             Scenario::with(Case::ClosedMeanwhile, [&[Selects], &[Close]]),
+            Scenario::with(Case::TwoTasksMeet, [&[Selects], &[Selects]]),
+            Scenario::with(Case::TaskRetries, [&[Selects], &[Sends], &[Sends]]),
         ];
         let selects = Group::new("selects", scenarios).bounded(2).compared(Compared::Results);
         if quick { Vec::new() } else { vec![selects] }
@@ -101,8 +110,10 @@ impl System<SelectAlgorithm> for Threads {
     fn new(scenario: &Scenario<Act, Case>, _: &Tell<SelectAlgorithm>) -> Self {
         let (case, token) = (scenario.setup, Token::default());
         let bodies = match case {
-            Case::TwoMeet => two_meet(&token),
-            Case::FirstOfTwo => first_of_two(&token),
+            Case::TwoMeet => two_meet(&token, either),
+            Case::TwoTasksMeet => two_meet(&token, either_in_task),
+            Case::FirstOfTwo => first_of_two(&token, first),
+            Case::TaskRetries => first_of_two(&token, first_in_task),
             Case::ClosedMeanwhile => closed_meanwhile(&token),
         };
         let bodies = bodies.into_iter().map(|body| Mutex::new(Some(body))).collect();
@@ -118,9 +129,9 @@ impl System<SelectAlgorithm> for Threads {
         let sent: u8 = results.iter().map(|(_, (sent, _))| sent).sum();
         let received: u8 = results.iter().map(|(_, (_, received))| received).sum();
         let right = match self.case {
-            Case::TwoMeet => (sent, received) == (1, 1),
+            Case::TwoMeet | Case::TwoTasksMeet => (sent, received) == (1, 1),
             // One value is received; another one may be left in its buffer.
-            Case::FirstOfTwo => received == 1 && (1..=2).contains(&sent),
+            Case::FirstOfTwo | Case::TaskRetries => received == 1 && (1..=2).contains(&sent),
             Case::ClosedMeanwhile => (sent, received) == (0, 0),
         };
         if !right {
@@ -145,7 +156,39 @@ fn either(token: &Token, sender: &Sender<Token>, receiver: &Receiver<Token>) -> 
     passed
 }
 
-fn two_meet(token: &Token) -> Vec<Body> {
+/// Like `either`, in a task.
+fn either_in_task(token: &Token, sender: &Sender<Token>, receiver: &Receiver<Token>) -> Passed {
+    let mut slot = Some(Arc::clone(token));
+    let received = block_on(async {
+        select! {
+            send(sender, &mut slot) => false,
+            recv(receiver) -> received => received.is_ok(),
+        }
+    });
+    (slot.is_none().into(), received.into())
+}
+
+/// Receives from one of two channels, and returns whether it got a value.
+fn first(one: &Receiver<Token>, other: &Receiver<Token>) -> bool {
+    Select::new().recv(one, |it| it.is_ok()).recv(other, |it| it.is_ok()).wait()
+}
+
+/// Like `first`, in a task that drops its first select instead of polling it after a wake-up.
+fn first_in_task(one: &Receiver<Token>, other: &Receiver<Token>) -> bool {
+    let first = async || {
+        select! {
+            recv(one) -> received => received.is_ok(),
+            recv(other) -> received => received.is_ok(),
+        }
+    };
+    let at_once = block_on(Polls::DroppedAtWakeUp.of(&mut pin!(first())));
+    at_once.unwrap_or_else(|| block_on(first()))
+}
+
+type Either = fn(&Token, &Sender<Token>, &Receiver<Token>) -> Passed;
+type First = fn(&Receiver<Token>, &Receiver<Token>) -> bool;
+
+fn two_meet(token: &Token, either: Either) -> Vec<Body> {
     let ((ping, from_ping), (pong, from_pong)) = (rendezvous(), rendezvous());
     let (one, other) = (Arc::clone(token), Arc::clone(token));
     vec![
@@ -154,15 +197,14 @@ fn two_meet(token: &Token) -> Vec<Body> {
     ]
 }
 
-fn first_of_two(token: &Token) -> Vec<Body> {
+fn first_of_two(token: &Token, receive: First) -> Vec<Body> {
     let ((one, from_one), (other, from_other)) = (bounded::<Token>(1), rendezvous::<Token>());
     let (first, second) = (Arc::clone(token), Arc::clone(token));
     // Keep extra senders, so that the channels stay open until the select returns.
     let open = (one.clone(), other.clone());
     let select = move || {
         let _open = open;
-        let received = |received: Result<Token, _>| u8::from(received.is_ok());
-        Select::new().recv(&from_one, received).recv(&from_other, received).wait()
+        u8::from(receive(&from_one, &from_other))
     };
     vec![
         Box::new(move || (0, select())),

@@ -1,5 +1,7 @@
 //! Checks `TokenLock`, a lock built on a channel of capacity 1, against that channel's model.
 
+use std::pin::pin;
+
 use bisim_models::channel::channel::{Action, Channel, Outcome, Pc, State, outcome};
 use bisim_models::lock::mutex::Call;
 use proptest::collection::vec;
@@ -7,6 +9,7 @@ use proptest::prelude::Strategy;
 use proptest::sample::select;
 
 use super::super::mapping::{action_of, agrees};
+use super::Polls;
 use crate::shared::exclusion::excluded;
 use crate::threads::{
     Algorithm, At, Compared, Group, Loom, Mapping, Noted, Plain, Runtime, Samples, Scenario,
@@ -65,7 +68,7 @@ fn holds(state: &State, thread: u8) -> bool {
 
 impl Mapping<TokenLockAlgorithm> for TokenLockMapping {
     fn actions(&mut self, at: &Place<'_>, noted: &Noted) -> Result<Vec<Action>, Reason> {
-        let (action, call) = (action_of(at.number(), noted.step), at.call()?);
+        let (action, call) = (action_of(at.number(), noted.step)?, at.call()?);
         let fits = match action {
             Action::Put { .. } | Action::Expire { .. } | Action::Return { .. } => true,
             Action::Full { .. } => call == TryLock,
@@ -105,6 +108,11 @@ pub(in crate::channel) trait Tokens: Default + Send + Sync + 'static {
 
     /// Tries to lock as `call` specifies. Returns a guard that unlocks when it is dropped.
     fn take(&self, call: Call) -> Option<impl Sized>;
+
+    /// Tries to lock with a future. The default, for a mutant without futures, blocks.
+    fn take_async(&self, _polls: Polls) -> Option<impl Sized> {
+        self.take(Lock)
+    }
 }
 
 macro_rules! shipped {
@@ -119,6 +127,10 @@ macro_rules! shipped {
                     TimedLock => self.wait_for(TIMEOUT),
                 }
             }
+
+            fn take_async(&self, polls: Polls) -> Option<impl Sized> {
+                $copy::task::block_on(polls.of(&mut pin!(self.wait_async())))
+            }
         }
     )*};
 }
@@ -127,8 +139,17 @@ shipped!(bisim_loom Loom bisim_shuttle Shuttle);
 
 /// A lock and the unsynchronized counter that it protects. Each holder increments the counter.
 pub(in crate::channel) struct Guarded<L: Tokens> {
-    lock: L,
+    pub(in crate::channel) lock: L,
     count: <L::Runtime as Runtime>::Plain,
+}
+
+impl<L: Tokens> Guarded<L> {
+    /// Increments the counter if there is a `token`, and then unlocks. Returns whether it has.
+    pub(in crate::channel) fn hold(&self, token: Option<impl Sized>) -> bool {
+        let Some(_token) = token else { return false };
+        self.count.set(self.count.get() + 1);
+        true
+    }
 }
 
 impl<L: Tokens> System<TokenLockAlgorithm> for Guarded<L> {
@@ -139,9 +160,7 @@ impl<L: Tokens> System<TokenLockAlgorithm> for Guarded<L> {
     }
 
     fn call(&self, _thread: usize, call: Call) -> bool {
-        let Some(_token) = self.lock.take(call) else { return false };
-        self.count.set(self.count.get() + 1);
-        true
+        self.hold(self.lock.take(call))
     }
 
     fn end(self, results: &[(Call, bool)]) -> Result<(), String> {

@@ -1,6 +1,7 @@
 //! Adapters for each build of the channel, and the check that every value is received, returned to
 //! its sender or dropped exactly once.
 
+use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 
@@ -28,6 +29,21 @@ impl Tracked {
     pub fn received(self) -> Outcome {
         Outcome::Received(self.value)
     }
+
+    /// Returns a function that checks that a failed send has given this value back, and passes its
+    /// outcome on.
+    fn returner(&self) -> impl Fn(Self, Outcome) -> Outcome + use<> {
+        let id = self.value;
+        move |value, outcome| {
+            Check::Values.assert(value.value == id, "another value came back");
+            outcome
+        }
+    }
+}
+
+/// Returns the outcome of a receive that cannot time out.
+fn received<E>(result: Result<Tracked, E>) -> Outcome {
+    result.map_or(Outcome::Drained, Tracked::received)
 }
 
 /// A channel under test: the library's implementation, or a mutant.
@@ -60,6 +76,43 @@ macro_rules! shipped {
             pub receiver: $copy::channel::Receiver<Tracked>,
         }
 
+        impl $adapter {
+            /// Performs a call of a future.
+            fn poll(&self, call: Call, value: Tracked) -> Outcome {
+                use $copy::{select, task::block_on};
+                let back = value.returner();
+                match call {
+                    Call::AsyncSend(polls) => {
+                        let mut future = self.sender.send_async(value);
+                        match block_on(polls.of(&mut future)) {
+                            Some(Ok(())) => Outcome::Sent,
+                            Some(Err(error)) => back(error.0, Outcome::Rejected),
+                            None => match future.cancel() {
+                                Some(value) => back(value, Outcome::Full),
+                                None => Outcome::Sent,
+                            },
+                        }
+                    }
+                    Call::AsyncRecv(polls) => {
+                        let mut future = self.receiver.recv_async();
+                        block_on(polls.of(&mut future)).map_or(Outcome::Empty, received)
+                    }
+                    Call::SelectSend(polls) => {
+                        let mut slot = Some(value);
+                        let future = async { select! { send(self.sender, &mut slot) => {} } };
+                        let has_ended = block_on(polls.of(&mut pin!(future))).is_some();
+                        let failure = if has_ended { Outcome::Rejected } else { Outcome::Full };
+                        slot.map_or(Outcome::Sent, |value| back(value, failure))
+                    }
+                    Call::SelectRecv(polls) => {
+                        let future = async { select! { recv(self.receiver) -> result => result } };
+                        block_on(polls.of(&mut pin!(future))).map_or(Outcome::Empty, received)
+                    }
+                    _ => unreachable!("{call:?} has no future"),
+                }
+            }
+        }
+
         impl Adapter for $adapter {
             type Runtime = $runtime;
 
@@ -77,11 +130,7 @@ macro_rules! shipped {
                 use $copy::channel::{
                     RecvTimeoutError, SendTimeoutError, TryRecvError, TrySendError,
                 };
-                let id = value.value;
-                let back = |value: Tracked, outcome| {
-                    Check::Values.assert(value.value == id, "another value came back");
-                    outcome
-                };
+                let back = value.returner();
                 match call {
                     Call::Send => match self.sender.send(value) {
                         Ok(()) => Outcome::Sent,
@@ -97,7 +146,7 @@ macro_rules! shipped {
                         Err(SendTimeoutError::Timeout(value)) => back(value, Outcome::Full),
                         Err(SendTimeoutError::Closed(value)) => back(value, Outcome::Rejected),
                     },
-                    Call::Recv => self.receiver.recv().map_or(Outcome::Drained, Tracked::received),
+                    Call::Recv => received(self.receiver.recv()),
                     Call::TryRecv => match self.receiver.try_recv() {
                         Ok(value) => value.received(),
                         Err(TryRecvError::Empty) => Outcome::Empty,
@@ -112,6 +161,7 @@ macro_rules! shipped {
                         self.sender.close();
                         Outcome::Closed
                     }
+                    _ => self.poll(call, value),
                 }
             }
 

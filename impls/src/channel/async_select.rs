@@ -1,0 +1,125 @@
+//! A `select` that a task awaits: its steps, and the form with any number of cases.
+
+use std::fmt;
+use std::future::poll_fn;
+use std::ops::DerefMut;
+use std::sync::Arc;
+use std::task::{Poll, Waker, ready};
+
+use super::case::{self, Case, Handled};
+use super::choice::{attempt, join, leave};
+use super::notified::Claim;
+use super::waiter::Waiter;
+use super::{Closed, Receiver, Sender};
+
+/// Like [`select!`](crate::select), for a number of cases that is known only at run time. It
+/// allocates each case.
+///
+/// ```
+/// use bisim::channel::{AsyncSelect, bounded};
+///
+/// let channels = [bounded(1), bounded(1), bounded(1)];
+/// channels[2].0.send("last").unwrap();
+///
+/// let mut select = AsyncSelect::new();
+/// for (index, (_, receiver)) in channels.iter().enumerate() {
+///     select = select.recv(receiver, move |word| (index, word));
+/// }
+/// assert_eq!(bisim::task::block_on(select.wait()), (2, Ok("last")));
+/// ```
+#[must_use = "a select does nothing before it is awaited"]
+pub struct AsyncSelect<'a, R> {
+    /// The cases that are not off.
+    cases: Vec<Box<dyn Handled<R> + Send + 'a>>,
+}
+
+impl<'a, R: 'a> AsyncSelect<'a, R> {
+    /// Creates a select without cases.
+    pub fn new() -> Self {
+        Self { cases: Vec::new() }
+    }
+
+    /// Adds a case as [`Select::recv`](super::Select::recv) does.
+    pub fn recv<T: Send>(
+        mut self,
+        receiver: &'a Receiver<T>,
+        then: impl FnOnce(Result<T, Closed>) -> R + Send + 'a,
+    ) -> Self {
+        self.cases.push(Box::new(case::Receive::new(receiver, then)));
+        self
+    }
+
+    /// Adds a case as [`Select::send`](super::Select::send) does.
+    pub fn send<T: Send>(
+        mut self,
+        sender: &'a Sender<T>,
+        slot: &'a mut Option<T>,
+        then: impl FnOnce(Result<(), Closed>) -> R + Send + 'a,
+    ) -> Self {
+        if slot.is_some() {
+            self.cases.push(Box::new(case::Send::new(sender, slot, then)));
+        }
+        self
+    }
+
+    /// Waits for the first case that can take place. The future can be dropped as that of
+    /// [`select!`](crate::select) can.
+    ///
+    /// # Panics
+    /// Panics if there is no case, or all are off: it would wait for ever.
+    pub async fn wait(mut self) -> R {
+        let mut call = None;
+        let case = poll_fn(|context| poll(&mut self.cases, &mut call, context.waker())).await;
+        self.cases.swap_remove(case).finish()
+    }
+}
+
+impl<'a, R: 'a> Default for AsyncSelect<'a, R> {
+    fn default() -> Self {
+        Self::new()
+    }
+}
+
+impl<R> fmt::Debug for AsyncSelect<'_, R> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "AsyncSelect {{ {} cases }}", self.cases.len())
+    }
+}
+
+/// Polls a select, whose waiter is `waiting` while the cases are in their queues. Returns the index
+/// of the case that has taken place. If the select is dropped, each case leaves its own queue.
+pub(super) fn poll(
+    cases: &mut [impl DerefMut<Target: Case>],
+    waiting: &mut Option<Arc<Waiter>>,
+    waker: &Waker,
+) -> Poll<usize> {
+    assert!(!cases.is_empty(), "all cases of a select are off: add one, or a default");
+    loop {
+        if let Some(call) = waiting {
+            let (number, outcome) = ready!(call.poll(waker));
+            *waiting = None;
+            let case = cases.iter().position(|case| case.number() == Some(number));
+            let case = case.expect("a wait ends with one of its cases");
+            leave(cases, Some(case));
+            // A notified case goes first, so a select never keeps a notification from other calls.
+            if cases[case].complete(outcome) {
+                return Poll::Ready(case);
+            }
+        }
+
+        if let Some(case) = attempt(cases, Claim::Unreserved) {
+            return Poll::Ready(case);
+        }
+
+        // The wait counts as timed, because the future may be dropped at any moment.
+        let call = Arc::new(Waiter::for_future());
+        let Some((case, is_done)) = join(cases, &call, true) else {
+            *waiting = Some(call);
+            continue;
+        };
+        leave(cases, None);
+        if is_done {
+            return Poll::Ready(case);
+        }
+    }
+}

@@ -1,0 +1,180 @@
+//! The sends and receives that a task awaits, on any runtime.
+
+use std::fmt;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::task::{Context, Poll, Waker, ready};
+
+use super::seat::Seat;
+use super::shared::{Received, Shared, Wait};
+use super::waiter::Outcome;
+use super::{Closed, SendError};
+
+/// The future of [`Sender::send_async`](super::Sender::send_async).
+///
+/// # Cancellation
+///
+/// On a buffered or unbounded channel it sends only in the poll that returns, so a dropped future
+/// has sent nothing. **On a rendezvous, a dropped future may have sent**: a receiver can take the
+/// value at any time after the first poll. [`cancel`](Self::cancel) says whether one has, and
+/// [`select!`](crate::select) has no such race.
+///
+/// # Limits
+///
+/// - A future that is woken, and then kept but never polled, holds a place in the buffer. Other
+///   senders may wait for that place.
+/// - A loop of `try_send` can take each free place before this future does.
+/// - A send that need not wait does not yield, so a loop of such sends keeps its worker. On tokio,
+///   wrap the send in `tokio::task::coop::cooperative`.
+#[must_use = "a future does nothing before it is awaited"]
+pub struct SendFuture<'a, T> {
+    channel: &'a Shared<T>,
+    /// The value, until the first poll.
+    value: Option<T>,
+    /// The seat that holds the value, while the call waits.
+    seat: Option<Arc<Seat<T>>>,
+}
+
+// The value is never pinned.
+impl<T> Unpin for SendFuture<'_, T> {}
+
+impl<'a, T> SendFuture<'a, T> {
+    pub(super) fn new(channel: &'a Shared<T>, value: T) -> Self {
+        Self { channel, value: Some(value), seat: None }
+    }
+
+    /// Withdraws the send, and returns its value. Returns `None` if a receiver has taken the value,
+    /// or if the future has finished.
+    ///
+    /// ```
+    /// use std::pin::Pin;
+    /// use std::task::{Context, Waker};
+    ///
+    /// let (sender, receiver) = bisim::channel::rendezvous();
+    /// let mut send = sender.send_async("job");
+    /// assert!(Pin::new(&mut send).poll(&mut Context::from_waker(Waker::noop())).is_pending());
+    /// assert_eq!(receiver.try_recv(), Ok("job"));
+    /// assert_eq!(send.cancel(), None);
+    /// ```
+    pub fn cancel(mut self) -> Option<T> {
+        match self.seat.take() {
+            Some(seat) => self.channel.cancel_send(&seat),
+            None => self.value.take(),
+        }
+    }
+}
+
+impl<T> Future for SendFuture<'_, T> {
+    type Output = Result<(), SendError<T>>;
+
+    #[inline]
+    fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
+        let channel = self.channel;
+        if self.seat.is_none() {
+            let value = self.value.take().expect("a finished send must not be polled again");
+            self.seat = channel.send_or_join(value, Wait::Future)?;
+        }
+
+        while let Some(seat) = &self.seat {
+            let (_, outcome) = ready!(seat.waiter().poll(context.waker()));
+            let seat = self.seat.take().expect("the call has waited");
+            if outcome != Outcome::Notified {
+                return Poll::Ready(channel.finish_send(&seat, outcome));
+            }
+            self.seat = channel.send_or_join(seat.take(), Wait::Notified(&seat))?;
+        }
+        Poll::Ready(Ok(()))
+    }
+}
+
+impl<T> Drop for SendFuture<'_, T> {
+    #[inline]
+    fn drop(&mut self) {
+        if let Some(seat) = &self.seat {
+            self.channel.cancel_send(seat);
+        }
+    }
+}
+
+impl<T> fmt::Debug for SendFuture<'_, T> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("SendFuture { .. }")
+    }
+}
+
+/// The future of [`Receiver::recv_async`](super::Receiver::recv_async).
+///
+/// # Cancellation
+///
+/// A dropped future loses no value. On a buffered or unbounded channel it receives only in the poll
+/// that returns. On a rendezvous, a sender can hand it a value at any time after the first poll. A
+/// drop gives that value to the next receiver, **perhaps after later values**.
+///
+/// # Limits
+///
+/// - A future that is woken, and then kept but never polled, holds a value. Other receivers may
+///   wait for that value, on a rendezvous even after a close.
+/// - A loop of `try_recv` can take each value before this future does.
+/// - A receive that need not wait does not yield, so a loop of such receives keeps its worker. On
+///   tokio, wrap the receive in `tokio::task::coop::cooperative`.
+#[must_use = "a future does nothing before it is awaited"]
+pub struct RecvFuture<'a, T> {
+    channel: &'a Shared<T>,
+    /// The seat, while the call waits.
+    seat: Option<Arc<Seat<T>>>,
+}
+
+impl<'a, T> RecvFuture<'a, T> {
+    pub(super) fn new(channel: &'a Shared<T>) -> Self {
+        Self { channel, seat: None }
+    }
+}
+
+impl<T> Future for RecvFuture<'_, T> {
+    type Output = Result<T, Closed>;
+
+    #[inline]
+    fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
+        poll_recv(self.channel, &mut self.seat, context.waker())
+    }
+}
+
+/// Polls a receive, whose seat is `waiting` between polls.
+#[inline]
+pub(super) fn poll_recv<T>(
+    channel: &Shared<T>,
+    waiting: &mut Option<Arc<Seat<T>>>,
+    waker: &Waker,
+) -> Poll<Result<T, Closed>> {
+    loop {
+        let mut notified = None;
+        if let Some(seat) = waiting {
+            let (_, outcome) = ready!(seat.waiter().poll(waker));
+            let seat = waiting.take().expect("the call has waited");
+            if outcome != Outcome::Notified {
+                return Poll::Ready(channel.finish_recv(&seat, outcome));
+            }
+            notified = Some(seat);
+        }
+
+        match channel.recv_or_join(notified.as_deref().map_or(Wait::Future, Wait::Notified))? {
+            Received::Value(value) => return Poll::Ready(Ok(value)),
+            Received::Waits(seat) => *waiting = Some(seat),
+        }
+    }
+}
+
+impl<T> Drop for RecvFuture<'_, T> {
+    #[inline]
+    fn drop(&mut self) {
+        if let Some(seat) = &self.seat {
+            self.channel.cancel_recv(seat);
+        }
+    }
+}
+
+impl<T> fmt::Debug for RecvFuture<'_, T> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("RecvFuture { .. }")
+    }
+}

@@ -1,0 +1,41 @@
+//! The calls that a critical section has served, and that are woken once the lock is free.
+
+use std::sync::Arc;
+
+use super::seat::Seat;
+
+/// The seats of the served calls that sleep.
+pub(super) struct Sleepers<T> {
+    /// Most steps wake at most one call, and so allocate nothing.
+    first: Option<Arc<Seat<T>>>,
+    others: Vec<Arc<Seat<T>>>,
+}
+
+impl<T> Sleepers<T> {
+    #[inline]
+    pub(super) fn new() -> Self {
+        Self { first: None, others: Vec::new() }
+    }
+
+    /// Adds `seat` if its call sleeps. `asleep` is the result of [`Seat::end`] or [`Seat::meet`].
+    /// Returns whether that call has ended the wait.
+    #[inline]
+    pub(super) fn add(&mut self, seat: &Arc<Seat<T>>, asleep: Option<bool>) -> bool {
+        match (asleep, &self.first) {
+            (Some(true), None) => self.first = Some(Arc::clone(seat)),
+            (Some(true), Some(_)) => self.others.push(Arc::clone(seat)),
+            _ => {}
+        }
+        asleep.is_some()
+    }
+
+    /// Wakes the calls. No channel may be locked, because a waker can run any code.
+    #[inline]
+    pub(super) fn wake(self) {
+        if self.first.is_none() {
+            // It owns nothing, and its destructor would slow every step.
+            return std::mem::forget(self);
+        }
+        self.first.iter().chain(&self.others).for_each(|seat| seat.waiter().wake());
+    }
+}

@@ -1,0 +1,58 @@
+//! `block_on` and the timers, on the real clock.
+
+use std::future::poll_fn;
+use std::task::Poll;
+use std::time::{Duration, Instant};
+
+use super::{after, block_on, every, sleep};
+use crate::channel::{Closed, TryRecvError};
+use crate::sync::watchdog::watched;
+
+const SHORT: Duration = Duration::from_millis(3);
+
+#[test]
+fn block_on_answers_a_wake_up_during_a_poll_also_if_it_is_nested() {
+    watched(|| {
+        let mut polls = 0;
+        block_on(poll_fn(|context| {
+            polls += 1;
+            context.waker().wake_by_ref();
+            block_on(sleep(Duration::ZERO));
+            if polls < 3 { Poll::Pending } else { Poll::Ready(()) }
+        }));
+        assert_eq!(polls, 3);
+    });
+}
+
+#[test]
+fn no_timer_fires_early() {
+    watched(|| {
+        let start = Instant::now();
+        block_on(sleep(SHORT));
+        assert!(start.elapsed() >= SHORT);
+        assert_eq!(every(SHORT).iter().take(3).count(), 3);
+        assert!(start.elapsed() >= 4 * SHORT);
+    });
+}
+
+#[test]
+fn after_fires_once_and_then_stays_silent() {
+    watched(|| {
+        let alarm = after(SHORT);
+        assert_eq!(block_on(alarm.recv_async()), Ok(()));
+        // The timer thread has ended that timer before it fires a later one.
+        block_on(sleep(SHORT));
+        assert_eq!(alarm.try_recv(), Err(TryRecvError::Empty));
+    });
+}
+
+#[test]
+fn dropping_an_alarm_stops_its_timer() {
+    // A timer that still existed would keep its sender, and so the channel open.
+    for alarm in [after(Duration::MAX), every(Duration::MAX)] {
+        let receiver = alarm.clone();
+        drop(alarm);
+        assert!(receiver.is_closed());
+        assert_eq!(receiver.recv(), Err(Closed));
+    }
+}
