@@ -116,7 +116,7 @@ fn old_notifications() {
 /// ends, so the script runs it alone.
 #[test]
 #[ignore = "it leaves a thread spinning"]
-fn old_async_lock_never_leaves_a_poll() {
+fn deep_old_async_lock_never_leaves_a_poll() {
     let semaphore = Lock::with_permits(|count| Arc::new(async_lock_2::Semaphore::new(count)));
     let report = Test::new().lock(semaphore.acquire(|it| it.acquire_arc()));
     assert_eq!(report.verdict(), Verdict::Truncated, "{report}");
