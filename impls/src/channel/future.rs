@@ -16,8 +16,8 @@ use super::{Closed, SendError};
 ///
 /// On a buffered or unbounded channel it sends only in the poll that returns, so a dropped future
 /// has sent nothing. **On a rendezvous, a dropped future may have sent**: a receiver can take the
-/// value at any time after the first poll. [`cancel`](Self::cancel) says whether one has, and
-/// [`select!`](crate::select) has no such race.
+/// value at any time after the first poll. [`cancel`](Self::cancel) says whether one has.
+/// [`select!`](crate::select) sends only in the case that it takes, and the slot shows that.
 ///
 /// # Limits
 ///

@@ -18,9 +18,10 @@ use super::{Closed, Receiver, Sender, async_select, choice};
 /// - `default => ...` runs if at some moment no case is ready. The select then never waits.
 ///
 /// `-> result` is an irrefutable pattern, and may be omitted. A value that is not sent stays in its
-/// slot. A case is off if its slot is empty, or if it ends with `, if condition` and that is false;
-/// its channel is then not evaluated. Of several ready cases, each is equally likely. An arm runs
-/// after the select has ended, so it can `await`, `break`, `return` and use the slots.
+/// slot. A case is off if its slot is empty, or if it ends with `, if condition` and that is false.
+/// Only a false condition also keeps its channel from being evaluated. Of several ready cases, each
+/// is equally likely. An arm runs after the select has ended, so it can `await`, `break`, `return`
+/// and use the slots.
 ///
 /// ```
 /// use std::time::Duration;

@@ -1,7 +1,7 @@
 //! Timers as channels.
 
 use std::ops::Deref;
-use std::sync::LazyLock;
+use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
 use crate::channel::{Receiver, Sender, bounded};
@@ -13,10 +13,14 @@ static ALARMS: LazyLock<Executor> = LazyLock::new(|| Executor::new(0));
 /// A channel on which a timer sends, from [`after`] or [`every`]. It dereferences to its
 /// [`Receiver`], so a task or a thread can receive from it, also in a select.
 ///
-/// Dropping it stops the timer, and closes the channel for any clone of the receiver.
-#[derive(Debug)]
+/// Its clones share the timer and the channel. Dropping the last one stops the timer, and closes
+/// the channel.
+#[derive(Clone, Debug)]
 #[must_use = "the timer stops when this is dropped"]
-pub struct Alarm {
+pub struct Alarm(Arc<Running>);
+
+#[derive(Debug)]
+struct Running {
     receiver: Receiver<()>,
     /// Keeps the channel open after the timer has ended. A closed channel would always be ready.
     _sender: Sender<()>,
@@ -28,7 +32,7 @@ impl Alarm {
     fn new(start: impl FnOnce(Sender<()>) -> Option<Timer<()>>) -> Self {
         let (sender, receiver) = bounded(1);
         let timer = start(sender.clone()).expect("a static executor is never shut down");
-        Self { receiver, _sender: sender, timer }
+        Self(Arc::new(Running { receiver, _sender: sender, timer }))
     }
 }
 
@@ -36,11 +40,11 @@ impl Deref for Alarm {
     type Target = Receiver<()>;
 
     fn deref(&self) -> &Receiver<()> {
-        &self.receiver
+        &self.0.receiver
     }
 }
 
-impl Drop for Alarm {
+impl Drop for Running {
     fn drop(&mut self) {
         self.timer.cancel();
     }

@@ -5,7 +5,7 @@ use std::task::Poll;
 use std::time::{Duration, Instant};
 
 use super::{after, block_on, every, sleep};
-use crate::channel::{Closed, TryRecvError};
+use crate::channel::{Closed, Receiver, TryRecvError};
 use crate::sync::watchdog::watched;
 
 const SHORT: Duration = Duration::from_millis(3);
@@ -47,11 +47,13 @@ fn after_fires_once_and_then_stays_silent() {
 }
 
 #[test]
-fn dropping_an_alarm_stops_its_timer() {
+fn dropping_the_last_clone_of_an_alarm_stops_its_timer() {
     // A timer that still existed would keep its sender, and so the channel open.
     for alarm in [after(Duration::MAX), every(Duration::MAX)] {
-        let receiver = alarm.clone();
+        let (receiver, last) = (Receiver::clone(&alarm), alarm.clone());
         drop(alarm);
+        assert_eq!(last.try_recv(), Err(TryRecvError::Empty));
+        drop(last);
         assert!(receiver.is_closed());
         assert_eq!(receiver.recv(), Err(Closed));
     }
