@@ -26,6 +26,7 @@ use explored as backend;
 #[cfg(any(model_loom, model_shuttle))]
 pub mod probe;
 
+pub(crate) mod budget;
 #[cfg(not(any(model_loom, model_shuttle)))]
 mod step;
 

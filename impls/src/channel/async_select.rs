@@ -11,6 +11,7 @@ use super::choice::{attempt, join, leave};
 use super::notified::Claim;
 use super::waiter::Waiter;
 use super::{Closed, Receiver, Sender};
+use crate::sync::budget;
 
 /// Like [`select!`](crate::select), for a number of cases that is known only at run time. It
 /// allocates each case.
@@ -94,6 +95,9 @@ pub(super) fn poll(
     waker: &Waker,
 ) -> Poll<usize> {
     assert!(!cases.is_empty(), "all cases of a select are off: add one, or a default");
+    if waiting.is_none() {
+        ready!(budget::spend(waker));
+    }
     loop {
         if let Some(call) = waiting {
             let (number, outcome) = ready!(call.poll(waker));

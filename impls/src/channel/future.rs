@@ -9,6 +9,7 @@ use super::seat::Seat;
 use super::shared::{Received, Shared, Wait};
 use super::waiter::Outcome;
 use super::{Closed, SendError};
+use crate::sync::budget;
 
 /// The future of [`Sender::send_async`](super::Sender::send_async).
 ///
@@ -71,6 +72,7 @@ impl<T> Future for SendFuture<'_, T> {
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
         let channel = self.channel;
         if self.seat.is_none() {
+            ready!(budget::spend(context.waker()));
             let value = self.value.take().expect("a finished send must not be polled again");
             self.seat = channel.send_or_join(value, Wait::Future)?;
         }
@@ -146,6 +148,9 @@ pub(super) fn poll_recv<T>(
     waiting: &mut Option<Arc<Seat<T>>>,
     waker: &Waker,
 ) -> Poll<Result<T, Closed>> {
+    if waiting.is_none() {
+        ready!(budget::spend(waker));
+    }
     loop {
         let mut notified = None;
         if let Some(seat) = waiting {

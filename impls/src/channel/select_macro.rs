@@ -2,11 +2,12 @@
 
 use std::ops::{Deref, DerefMut};
 use std::sync::Arc;
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, ready};
 
 use super::case::{self, Case};
 use super::waiter::Waiter;
 use super::{Closed, Receiver, Sender, async_select, choice};
+use crate::sync::budget;
 
 /// Waits in a task for the first of several sends and receives that can take place, does exactly
 /// that one, and runs its arm. It works on any runtime.
@@ -226,6 +227,7 @@ impl Selection {
         let cases = &mut cases[..cases_on];
 
         if self.has_default {
+            ready!(budget::spend(context.waker()));
             choice::try_now(cases, cases_on);
             return Poll::Ready(());
         }

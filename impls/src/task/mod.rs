@@ -27,43 +27,47 @@ mod alarm;
 #[cfg(all(test, not(any(model_loom, model_shuttle))))]
 mod tests;
 
-use std::pin::pin;
-use std::sync::Arc;
-use std::task::{Context, Poll, Wake, Waker};
+use std::future::poll_fn;
+use std::mem;
+use std::task::Poll;
 
-use crate::lock::Semaphore;
+use crate::scheduler::{Executor, executor::spawn_here_or};
+use crate::sync::{KIND, Kind};
 
+pub use crate::scheduler::{block_on::block_on, executor::JoinHandle};
 #[cfg(not(any(model_loom, model_shuttle)))]
 pub use alarm::{Alarm, after, every, sleep};
 
-/// Runs `future` on this thread, which sleeps while the future waits, and returns its output.
+/// Starts `future` as a task, as Go's `go` does, and returns a handle to its output.
 ///
-/// It runs no other task meanwhile, so a call inside a task holds that task's worker. It provides
-/// no sockets or timers of another runtime.
-pub fn block_on<F: IntoFuture>(future: F) -> F::Output {
-    let wake_ups = Arc::new(WakeUps(Semaphore::new(0)));
-    let waker = Waker::from(Arc::clone(&wake_ups));
-    let mut future = pin!(future.into_future());
-    loop {
-        if let Poll::Ready(output) = future.as_mut().poll(&mut Context::from_waker(&waker)) {
-            return output;
-        }
-        wake_ups.0.acquire();
-        // One poll answers all wake-ups that came before it.
-        while wake_ups.0.try_acquire() {}
-    }
+/// On a worker of an [`Executor`], it uses [that executor](Executor::spawn_async). On any other
+/// thread it uses the default executor, which has one worker for each processor. That starts with
+/// its first task and ends with the process, so `main` must wait for the tasks that are to finish.
+///
+/// # Panics
+/// Panics if the threads of the default executor cannot be spawned.
+pub fn spawn<F>(future: F) -> JoinHandle<F::Output>
+where
+    F: Future<Output: Send> + Send + 'static,
+{
+    spawn_here_or(future, default_executor)
 }
 
-/// One permit for each wake-up that no poll has answered.
-struct WakeUps(Semaphore);
+fn default_executor() -> &'static Executor {
+    static DEFAULT: std::sync::OnceLock<Executor> = std::sync::OnceLock::new();
+    assert!(KIND == Kind::Std, "loom and shuttle have no default executor: use `spawn_async`");
+    DEFAULT.get_or_init(Executor::with_available_parallelism)
+}
 
-impl Wake for WakeUps {
-    fn wake(self: Arc<Self>) {
-        self.wake_by_ref();
-    }
-
-    fn wake_by_ref(self: &Arc<Self>) {
-        // A semaphore that is full has a permit already.
-        _ = self.0.try_release();
-    }
+/// Lets other tasks run before this one continues, as Go's `runtime.Gosched` does. Nothing preempts
+/// a task, so a long computation should await this now and then.
+pub fn yield_now() -> impl Future<Output = ()> + Send {
+    let mut has_yielded = false;
+    poll_fn(move |context| {
+        if mem::replace(&mut has_yielded, true) {
+            return Poll::Ready(());
+        }
+        context.waker().wake_by_ref();
+        Poll::Pending
+    })
 }

@@ -204,7 +204,7 @@ impl<R> Handle<R> {
     pub fn join(self) -> Result<R, JoinError> {
         // SAFETY: the reference ends with this call.
         let worker = unsafe { Worker::current(self.pool) }.map(Worker::pool);
-        if let Some(pool) = worker.or(self.callers.as_deref())
+        if let Some(pool) = worker.or(self.callers.as_ref())
             && let Some(outcome) = self.outcome().run_here(pool)
         {
             return outcome;

@@ -75,6 +75,13 @@ impl Injector {
         Ok(())
     }
 
+    /// Appends the jobs of futures that were accepted earlier, even if the queue is closed.
+    pub(super) fn push_woken(&self, jobs: impl IntoIterator<Item = JobRef>) {
+        let mut queue = self.queue.lock();
+        queue.jobs.extend(jobs);
+        self.length.store(queue.jobs.len() as u64, Relaxed);
+    }
+
     /// Closes the queue, so that later pushes fail.
     pub(super) fn close(&self) {
         self.queue.lock().closed = true;

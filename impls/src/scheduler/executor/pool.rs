@@ -1,11 +1,14 @@
 //! The state that the workers of an executor share.
 
+use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use super::injector::Injector;
 use super::job::JobRef;
 use super::latch::Latch;
 use super::queues::{Own, Queues};
+use super::registry::Registry;
+use super::run_queues::RunQueues;
 use super::sleepers::{Host, Sleepers};
 use crate::scheduler::task::{Shutdown, as_runner};
 use crate::scheduler::timers::{Cleanup, Timers};
@@ -34,6 +37,11 @@ pub(super) struct Pool {
     hosts: Box<[AtomicU64]>,
     /// The stack size of the pool's threads, in bytes.
     pub(super) stack: usize,
+    pub(super) run_queues: RunQueues,
+    pub(super) registry: Registry,
+    /// Whether a future was ever spawned. Until then no thread accesses the two fields above. loom
+    /// and shuttle do not see this flag, so a program without futures has no further step.
+    uses_futures: AtomicBool,
 }
 
 impl Pool {
@@ -51,6 +59,9 @@ impl Pool {
             timer_helper: Mutex::new(None),
             hosts: (1..=workers as u64).map(AtomicU64::new).collect(),
             stack,
+            run_queues: RunQueues::new(workers),
+            registry: Registry::new(workers),
+            uses_futures: AtomicBool::new(false),
         };
         (pool, own_tasks.into_iter().zip(own_subtasks))
     }
@@ -60,8 +71,34 @@ impl Pool {
         self.hosts.len()
     }
 
-    /// Returns whether any queue holds a job.
+    /// Records that a future is about to be spawned.
+    #[inline]
+    pub(super) fn note_future(&self) {
+        if !self.uses_futures() {
+            self.uses_futures.store(true, Relaxed);
+        }
+    }
+
+    /// Returns whether a future was ever spawned.
+    #[inline]
+    pub(super) fn uses_futures(&self) -> bool {
+        // Relaxed: the queue of a job publishes the flag along with that job. An idle worker and a
+        // shutdown read it after a fence, which pairs with that of the job's notification.
+        self.uses_futures.load(Relaxed)
+    }
+
+    /// Returns whether a future has begun, and has not ended.
+    pub(super) fn has_futures(&self) -> bool {
+        self.uses_futures() && !self.registry.is_empty()
+    }
+
+    /// Returns whether an idle worker would have a job to take, or run queues to watch.
     pub(super) fn has_jobs(&self) -> bool {
+        self.has_queued_jobs() || self.uses_futures() && self.run_queues.needs_watcher()
+    }
+
+    /// Returns whether any queue but a run queue holds a job.
+    pub(super) fn has_queued_jobs(&self) -> bool {
         !self.tasks.is_empty() || !self.subtasks.is_empty() || !self.due.is_empty()
     }
 
@@ -75,6 +112,10 @@ impl Pool {
         self.due.close();
         self.tasks.injector.close();
         self.sleepers.shut_down(how);
+        if self.uses_futures() {
+            // The workers drop these futures instead of polling them.
+            self.registry.wake_all();
+        }
         match cleanup {
             Cleanup::Drop(keys) => {
                 keys.into_iter().for_each(|key| self.timers.drop_cancelled(key));

@@ -56,7 +56,7 @@ impl Queues {
 
     /// Steals the oldest job of the worker `victim`, and retries after a lost race. Returns `None`
     /// if its deque is empty.
-    fn steal(&self, victim: usize) -> Option<JobRef> {
+    pub(super) fn steal(&self, victim: usize) -> Option<JobRef> {
         let victim = &self.stealers[victim];
         // `is_empty` is only a hint, but it is cheap. The worker finds a missed job before it
         // sleeps.

@@ -1,7 +1,12 @@
 //! The protocol that lets idle workers sleep without missing a new task.
 
+use std::time::Duration;
+
 use crate::sync::Ordering::{Relaxed, SeqCst};
-use crate::sync::{self, AtomicU32, AtomicU64, Deadline, fence};
+use crate::sync::{self, AtomicU32, AtomicU64, Deadline, Waited, fence};
+
+/// The length of a [nap](Sleep::nap).
+pub(super) const NAP: Duration = Duration::from_micros(50);
 
 /// An eventcount on which idle workers sleep, with a count of those workers.
 ///
@@ -60,6 +65,12 @@ impl Sleep {
     /// Sleeps unless the epoch has changed since [`announce`](Self::announce) returned it.
     pub fn sleep(&self, epoch: u32) {
         sync::wait(&self.epoch, epoch, Deadline::NEVER);
+    }
+
+    /// Like [`sleep`](Self::sleep), but also ends after [`NAP`]. Returns whether it has ended in
+    /// that way. The worker has then consumed no wake-up, and may sleep again with the same epoch.
+    pub(super) fn nap(&self, epoch: u32) -> bool {
+        sync::wait(&self.epoch, epoch, Deadline::after(NAP)) == Waited::Expired
     }
 
     /// Stops counting the worker as idle. Call it once after each [`announce`](Self::announce).

@@ -3,6 +3,7 @@
 mod join;
 #[cfg(all(test, not(any(model_loom, model_shuttle))))]
 mod tests;
+mod woken;
 
 use std::cell::Cell;
 use std::mem;
@@ -10,13 +11,16 @@ use std::num::NonZero;
 use std::ptr;
 use std::sync::Arc;
 
+use super::idlers::Nap;
 use super::job::{AbortOnUnwind, JobRef};
 use super::latch::Latch;
 use super::pool::Pool;
 use super::queues::{FAIRNESS, Own};
+use super::run_queues::Watched;
 use super::sleepers::Host;
 use crate::scheduler::deque::Deque;
 use crate::sync;
+use woken::Turns;
 
 pub(super) use join::in_turn;
 
@@ -35,13 +39,21 @@ pub(super) struct Worker {
     early: Cell<u32>,
     /// Whether the last search found a due timer.
     took_timer: Cell<bool>,
+    turns: Turns,
 }
 
 impl Worker {
     pub(super) fn new(pool: Arc<Pool>, number: usize, tasks: Own, subtasks: Own) -> Self {
         let own_host = Host::MIN.saturating_add(number);
         let (host, looks, early) = (Cell::new(own_host), Cell::new(0), Cell::new(0));
-        Self { pool, own_host, tasks, subtasks, host, looks, early, took_timer: Cell::new(false) }
+        let (took_timer, turns) = (Cell::new(false), Turns::new());
+        Self { pool, own_host, tasks, subtasks, host, looks, early, took_timer, turns }
+    }
+
+    /// Returns the number of this worker, starting at 0.
+    #[inline]
+    pub(super) fn number(&self) -> usize {
+        self.own_host.get() - 1
     }
 
     /// Returns the current thread's worker, or `None` if the thread is not a worker of `pool`.
@@ -50,17 +62,26 @@ impl Worker {
     /// The reference must not outlive the job that this thread is running.
     #[inline]
     pub(super) unsafe fn current<'a>(pool: *const Pool) -> Option<&'a Self> {
+        // SAFETY: the caller makes the same promise.
+        unsafe { Self::of_any_pool() }.filter(|worker| ptr::eq(Arc::as_ptr(&worker.pool), pool))
+    }
+
+    /// Returns the current thread's worker, or `None` if the thread is not a worker.
+    ///
+    /// # Safety
+    /// The reference must not outlive the job that this thread is running.
+    #[inline]
+    pub(super) unsafe fn of_any_pool<'a>() -> Option<&'a Self> {
         let worker = sync::local().cast::<Self>();
         // SAFETY: the thread-local pointer is either null or points to the worker in this thread's
         // call of `run`, which outlasts each job. `Worker` is not `Sync`, and no two threads use it
         // at once: if `with_room` passes it to a helper thread, this thread waits until the helper
         // has finished.
-        let worker = unsafe { worker.as_ref() }?;
-        ptr::eq(Arc::as_ptr(&worker.pool), pool).then_some(worker)
+        unsafe { worker.as_ref() }
     }
 
     /// Returns the state that all workers share.
-    pub(super) fn pool(&self) -> &Pool {
+    pub(super) fn pool(&self) -> &Arc<Pool> {
         &self.pool
     }
 
@@ -70,23 +91,52 @@ impl Worker {
         let guard = AbortOnUnwind;
         // SAFETY: `self` stays in place until the pointer is reset below.
         unsafe { sync::set_local(ptr::from_ref(&self).cast()) };
-        while self.pool.sleepers.begin_work() {
-            let saw_shutdown = self.work();
-            self.pool.sleepers.become_idle(saw_shutdown, || self.pool.has_jobs());
+        let (pool, mut stolen) = (&*self.pool, None);
+        while pool.sleepers.begin_work() {
+            let saw_shutdown = self.work(stolen.take());
+            let has_jobs = |nap: Nap<'_>| pool.has_queued_jobs() || self.watch(nap, &mut stolen);
+            pool.sleepers.become_idle(saw_shutdown, || pool.has_futures(), has_jobs);
         }
         // SAFETY: the pointer may always be null.
         unsafe { sync::set_local(ptr::null()) };
         guard.disarm();
     }
 
-    /// Runs jobs until there is none. Returns whether the shutdown began before the last search.
-    fn work(&self) -> bool {
+    /// Watches the run queues if they need that. Returns whether the worker must stay awake, and
+    /// leaves the job that it has stolen, if any, in `stolen`.
+    fn watch(&self, nap: Nap<'_>, stolen: &mut Option<JobRef>) -> bool {
+        if !self.pool.uses_futures() {
+            return false;
+        }
+        match self.pool.run_queues.watch(self.number(), nap) {
+            Watched::Nothing => return false,
+            Watched::Notified => {}
+            Watched::Stolen(job) => {
+                self.turns.note_theft();
+                *stolen = Some(job);
+            }
+        }
+        true
+    }
+
+    /// Runs jobs until there is none, beginning with the one that it has `stolen` as the watcher.
+    /// Returns whether the shutdown began before the last search.
+    fn work(&self, mut stolen: Option<JobRef>) -> bool {
         let mut was_idle = true;
         loop {
             // Read the flag first: a search that follows the shutdown finds every accepted task.
             let saw_shutdown = self.pool.sleepers.is_shutting_down();
             let shutdown_begins = || !saw_shutdown && self.pool.sleepers.is_shutting_down();
-            let Some(job) = Self::search(|| self.find(), shutdown_begins) else {
+            let mut job = stolen.take();
+            if job.is_none() && self.pool.uses_futures() {
+                job = self.find_in_turn().or_else(|| self.find());
+                if job.is_none() {
+                    // A theft may activate this worker's run queue, which then needs a watcher.
+                    was_idle = true;
+                    job = self.steal_woken();
+                }
+            }
+            let Some(job) = job.or_else(|| Self::search(|| self.find(), shutdown_begins)) else {
                 return saw_shutdown;
             };
 

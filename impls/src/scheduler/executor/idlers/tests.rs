@@ -12,7 +12,7 @@ use crate::sync::Ordering::Relaxed;
 /// The way in which a worker goes to sleep, given its last search.
 type SleepIf = fn(&Idlers, &dyn Fn() -> bool);
 
-const SHIPPED: SleepIf = |idlers, finds_nothing| idlers.sleep_if(finds_nothing);
+const SHIPPED: SleepIf = |idlers, finds_nothing| idlers.sleep_if(|_| finds_nothing());
 
 /// Explores the runs in which one thread pushes two jobs, and each worker must take an equal share.
 /// A worker then stops, as if its last job ran for ever.
@@ -80,7 +80,7 @@ fn a_request_after_the_last_search_loses_a_wake_up() {
 fn an_idle_worker_is_notified_only_once() {
     loom::model(|| {
         let idlers = Idlers::new();
-        idlers.sleep_if(|| {
+        idlers.sleep_if(|_| {
             assert!(idlers.notify_one());
             assert!(!idlers.hint_one());
             assert!(idlers.notify_one(), "a pusher can rely on this worker, and wakes no other");

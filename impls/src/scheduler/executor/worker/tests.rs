@@ -36,7 +36,9 @@ fn assert_wakes(sleeper: Sleeper, move_jobs: impl FnOnce(&Worker, [JobRef; 3])) 
         };
         assert!(pool.sleepers.begin_work());
         match sleeper {
-            Sleeper::OutsideAnyTask => pool.sleepers.become_idle(false, finds_a_job),
+            Sleeper::OutsideAnyTask => {
+                pool.sleepers.become_idle(false, || false, |_| finds_a_job())
+            }
             Sleeper::InsideTheHost => pool.sleepers.sleep_until(&Latch::new(), HOST, finds_a_job),
         }
     });

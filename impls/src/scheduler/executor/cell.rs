@@ -1,0 +1,224 @@
+//! The cell of a task: a future, the state that decides who polls it, and its outcome.
+//!
+//! A cell has at most one job, and only the thread that runs this job accesses the future.
+//!
+//! | state | job | a wake-up |
+//! |---|---|---|
+//! | `PARKED` | none | sets `WOKEN`, and queues a job |
+//! | `WOKEN` | queued, or still running | does nothing |
+//! | `RUNNING` | running | sets `WOKEN`, so that the worker queues the job again |
+//!
+//! A future that has ended is never parked, so it is never queued again.
+
+use std::mem::{self, ManuallyDrop};
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::pin::Pin;
+use std::ptr::NonNull;
+use std::sync::Arc;
+use std::task::{Context, Poll, Wake, Waker};
+
+use super::job::{Header, JobRef};
+use super::pool::Pool;
+use super::registry::Entry;
+use super::run_queues::End;
+use super::sleepers::Sleepers;
+use super::worker::Worker;
+use crate::lock::Mutex;
+use crate::scheduler::deque::Pointer as _;
+use crate::scheduler::task::JoinError;
+use crate::sync::Ordering::{AcqRel, Acquire, Relaxed, Release};
+use crate::sync::{AtomicU32, UnsafeCell, budget, discard};
+
+const PARKED: u32 = 0;
+const WOKEN: u32 = 1;
+const RUNNING: u32 = 2;
+
+/// A future, its job and its outcome, in one allocation.
+#[repr(C)]
+pub(super) struct Cell<F: Future> {
+    header: Header,
+    state: AtomicU32,
+    pool: Arc<Pool>,
+    joint: Mutex<Joint<F::Output>>,
+    body: UnsafeCell<Body<F>>,
+}
+
+/// The part of a cell that belongs to the holder of its job.
+struct Body<F> {
+    /// The future, until it ends. It is pinned.
+    future: Option<F>,
+    /// The future's entry in the registry, once it has returned `Pending`.
+    entry: Option<Entry>,
+}
+
+/// The part of a cell that the task shares with its handle.
+pub(super) enum Joint<R> {
+    /// The task has not ended. The waker is that of the handle's latest poll.
+    Unfinished(Option<Waker>),
+    Finished(Result<R, JoinError>),
+    /// The handle has taken the outcome, or was dropped.
+    Detached,
+}
+
+/// A cell, for a handle that does not know the type of the future.
+pub(super) trait Join<R>: Send + Sync {
+    fn joint(&self) -> &Mutex<Joint<R>>;
+}
+
+impl<F: Future<Output: Send> + Send> Join<F::Output> for Cell<F> {
+    fn joint(&self) -> &Mutex<Joint<F::Output>> {
+        &self.joint
+    }
+}
+
+// SAFETY: only the holder of the one job accesses `body`, which is `Send`. The orderings of `state`
+// and the queues order one holder after the other.
+unsafe impl<F: Future<Output: Send> + Send> Sync for Cell<F> {}
+
+impl<F: Future<Output: Send> + Send + 'static> Cell<F> {
+    /// Creates a cell and queues its job, or cancels the future if the shutdown has begun. The pool
+    /// must have workers.
+    pub(super) fn spawn(pool: &Arc<Pool>, future: F) -> Arc<Self> {
+        pool.note_future();
+        let cell = Arc::new(Self {
+            header: Header::new(Self::act, None),
+            state: AtomicU32::new(WOKEN),
+            pool: Arc::clone(pool),
+            joint: Mutex::new(Joint::Unfinished(None)),
+            body: UnsafeCell::new(Body { future: Some(future), entry: None }),
+        });
+
+        // SAFETY: this is the first job.
+        let job = unsafe { Arc::clone(&cell).into_job() };
+        let queued = if pool.sleepers.is_open() { pool.submit(job) } else { Err(job) };
+        if let Err(refused) = queued {
+            // SAFETY: `into_job` has leaked an `Arc` for this job.
+            let cell = unsafe { Arc::from_raw(refused.into_raw().cast_const().cast::<Self>()) };
+            // SAFETY: this thread holds the one job.
+            cell.body.with_mut(|body| cell.end(unsafe { &mut *body }, Err(JoinError::Cancelled)));
+        }
+        cell
+    }
+
+    /// Returns the job that polls the future.
+    ///
+    /// # Safety
+    /// The cell must have no other job.
+    unsafe fn into_job(self: Arc<Self>) -> JobRef {
+        // SAFETY: the cell starts with its header, is `Sync`, and the leaked `Arc` keeps it alive.
+        unsafe { JobRef::new(Arc::into_raw(self)) }
+    }
+
+    unsafe fn act(this: NonNull<Header>, _: &Sleepers) {
+        let this = this.cast::<Self>().as_ptr().cast_const();
+        // SAFETY: `into_job` has leaked this `Arc`. The waker only borrows it, and is not dropped.
+        let (cell, borrowed) = unsafe { (Arc::from_raw(this), Arc::from_raw(this)) };
+        let waker = ManuallyDrop::new(Waker::from(borrowed));
+        // SAFETY: the reference ends with this job.
+        let worker = unsafe { Worker::current(&*cell.pool) }.expect("only workers run futures");
+
+        // Acquire: pairs with the Release in `mark_woken`, so the poll sees the cause of each
+        // wake-up that has found the task already woken.
+        cell.state.swap(RUNNING, Acquire);
+        // SAFETY: this thread holds the one job.
+        let has_ended = cell.body.with_mut(|body| cell.run(unsafe { &mut *body }, &waker, worker));
+        // Release: pairs with the Acquire in `mark_woken`, so the next poll sees this one.
+        if !has_ended && cell.state.compare_exchange(RUNNING, PARKED, Release, Relaxed).is_err() {
+            // SAFETY: the cell was not parked, so no waker has created a job.
+            worker.put_woken(unsafe { cell.into_job() }, End::Queue);
+        }
+    }
+
+    /// Polls the future once, unless a shutdown cancels it. Returns whether it has ended.
+    #[inline]
+    fn run(&self, body: &mut Body<F>, waker: &Waker, worker: &Worker) -> bool {
+        let sleepers = &self.pool.sleepers;
+        let has_begun = body.entry.is_some();
+        // A drain still gives a task its first poll.
+        let is_cancelled =
+            if has_begun { sleepers.is_shutting_down() } else { sleepers.is_cancelling() };
+        if is_cancelled {
+            self.end(body, Err(JoinError::Cancelled));
+            return true;
+        }
+
+        let future = body.future.as_mut().expect("a future that has ended has no job");
+        // SAFETY: the cell never moves, and `end` drops the future in place.
+        let future = unsafe { Pin::new_unchecked(future) };
+        let poll = AssertUnwindSafe(|| future.poll(&mut Context::from_waker(waker)));
+        let outcome = match budget::limit(|| catch_unwind(poll)) {
+            Ok(Poll::Ready(output)) => Ok(output),
+            Err(payload) => Err(JoinError::panicked(payload)),
+            Ok(Poll::Pending) if has_begun => return false,
+            Ok(Poll::Pending) => {
+                body.entry = Some(self.pool.registry.insert(worker.number(), waker.clone()));
+                // Register first. A shutdown that has missed the entry had begun before that.
+                if !sleepers.is_shutting_down() {
+                    return false;
+                }
+                Err(JoinError::Cancelled)
+            }
+        };
+        self.end(body, outcome);
+        true
+    }
+
+    /// Drops the future, and then gives `outcome` to the handle. No panic leaves this function.
+    fn end(&self, body: &mut Body<F>, outcome: Result<F::Output, JoinError>) {
+        // The assignment takes place even if the destructor panics.
+        discard(catch_unwind(AssertUnwindSafe(|| body.future = None)));
+
+        let mut joint = self.joint.lock();
+        if let Joint::Unfinished(joiner) = &mut *joint {
+            let joiner = mem::take(joiner);
+            *joint = Joint::Finished(outcome);
+            drop(joint);
+            discard(catch_unwind(AssertUnwindSafe(|| joiner.map(Waker::wake))));
+        } else {
+            drop(joint);
+            discard(outcome);
+        }
+
+        if let Some(entry) = body.entry.take() {
+            self.pool.registry.remove(entry);
+        }
+    }
+
+    /// Records a wake-up. Returns `true` if the caller must queue a job.
+    #[inline]
+    fn mark_woken(&self) -> bool {
+        // AcqRel: pairs with both orderings in `act`.
+        self.state.swap(WOKEN, AcqRel) == PARKED
+    }
+
+    /// Queues a job for the cell.
+    ///
+    /// # Safety
+    /// The cell must have no other job.
+    #[inline]
+    unsafe fn queue(self: Arc<Self>) {
+        // SAFETY: the reference ends with this call.
+        match unsafe { Worker::current(&*self.pool) } {
+            // SAFETY: the caller guarantees it.
+            Some(worker) => worker.put_woken(unsafe { self.into_job() }, End::Slot),
+            // SAFETY: the caller guarantees it. The clone leaves `self` to keep the pool alive.
+            None => self.pool.inject_woken([unsafe { Arc::clone(&self).into_job() }]),
+        }
+    }
+}
+
+impl<F: Future<Output: Send> + Send + 'static> Wake for Cell<F> {
+    fn wake(self: Arc<Self>) {
+        if self.mark_woken() {
+            // SAFETY: a parked cell has no job, and only one swap finds it parked.
+            unsafe { self.queue() }
+        }
+    }
+
+    fn wake_by_ref(self: &Arc<Self>) {
+        if self.mark_woken() {
+            // SAFETY: as in `wake`.
+            unsafe { Arc::clone(self).queue() }
+        }
+    }
+}

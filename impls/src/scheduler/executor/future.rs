@@ -1,0 +1,139 @@
+//! Spawning a future as a task, and the handle that waits for its output.
+
+use std::panic::{RefUnwindSafe, UnwindSafe};
+use std::pin::Pin;
+use std::sync::Arc;
+use std::task::{Context, Poll};
+use std::{fmt, mem};
+
+use super::Executor;
+use super::cell::{Cell, Join, Joint};
+use super::worker::Worker;
+use crate::scheduler::block_on::block_on;
+use crate::scheduler::task::JoinError;
+use crate::sync::discard;
+
+impl Executor {
+    /// Starts `future` as a task that holds no thread while it waits, as Go's `go` does. Inside a
+    /// task, [`task::spawn`](crate::task::spawn) does the same without a reference to the executor.
+    /// The module [`task`](crate::task) says how tasks are scheduled.
+    ///
+    /// **A shutdown, and so a drop of the executor, does not wait for a task that waits.** It drops
+    /// the future between two polls, as the end of `main` ends goroutines. To let a task finish,
+    /// await or join its handle first. A task that is spawned after the shutdown is dropped at
+    /// once. In both cases the handle reports [`JoinError::Cancelled`].
+    ///
+    /// # Panics
+    /// Panics if the executor has no workers.
+    ///
+    /// # Examples
+    /// ```
+    /// use bisim::{channel, scheduler::Executor};
+    ///
+    /// // The first task waits for the second, although there is only one worker.
+    /// let executor = Executor::new(1);
+    /// let (sender, receiver) = channel::rendezvous();
+    /// let task = executor.spawn_async(async move { receiver.recv_async().await });
+    /// executor.spawn_async(async move { sender.send_async(7).await });
+    /// assert_eq!(task.join()?, Ok(7));
+    /// # Ok::<(), bisim::scheduler::JoinError>(())
+    /// ```
+    pub fn spawn_async<F>(&self, future: F) -> JoinHandle<F::Output>
+    where
+        F: Future<Output: Send> + Send + 'static,
+    {
+        assert!(self.workers() > 0, "a future needs a worker: create the executor with at least 1");
+        JoinHandle(Some(Cell::spawn(&self.pool, future)))
+    }
+}
+
+/// Spawns `future` on the executor of which this thread is a worker, or else on `default`.
+pub(crate) fn spawn_here_or<F>(
+    future: F,
+    default: fn() -> &'static Executor,
+) -> JoinHandle<F::Output>
+where
+    F: Future<Output: Send> + Send + 'static,
+{
+    // SAFETY: the reference ends with this call.
+    let pool = unsafe { Worker::of_any_pool() }.map_or_else(|| &default().pool, Worker::pool);
+    JoinHandle(Some(Cell::spawn(pool, future)))
+}
+
+/// A handle to the output of a task. Another task can await it, and a thread can
+/// [`join`](Self::join) it. Both return a [`JoinError`] if the task panicked, or if a shutdown
+/// cancelled it. By then the task's future has been dropped.
+///
+/// Dropping the handle *detaches* the task, which goes on running. Its output is then dropped as
+/// soon as it is available, and a panic in that drop is ignored.
+///
+/// ```
+/// use bisim::{scheduler::JoinError, task};
+///
+/// let parent = task::spawn(async {
+///     let child = task::spawn(async { panic!("no input") });
+///     matches!(child.await, Err(JoinError::Panicked(_)))
+/// });
+/// assert!(parent.join()?);
+/// # Ok::<(), JoinError>(())
+/// ```
+pub struct JoinHandle<R>(Option<Arc<dyn Join<R>>>);
+
+// A task's panic is stored as an ordinary outcome, and only the owner of the handle takes that.
+impl<R> UnwindSafe for JoinHandle<R> {}
+impl<R> RefUnwindSafe for JoinHandle<R> {}
+
+impl<R> JoinHandle<R> {
+    /// Returns whether the task has finished, panicked or been cancelled. Does not wait for it.
+    pub fn is_finished(&self) -> bool {
+        self.0.as_ref().is_none_or(|cell| !matches!(*cell.joint().lock(), Joint::Unfinished(_)))
+    }
+
+    /// Blocks this thread until the task has ended, and returns its output.
+    ///
+    /// A worker that calls this runs nothing meanwhile, so the task needs another worker. Inside a
+    /// task, await the handle instead.
+    ///
+    /// # Errors
+    /// Returns a [`JoinError`] if the task panicked or was cancelled.
+    pub fn join(self) -> Result<R, JoinError> {
+        block_on(self)
+    }
+}
+
+impl<R> Future for JoinHandle<R> {
+    type Output = Result<R, JoinError>;
+
+    fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
+        let cell = self.0.as_ref().expect("a finished handle must not be polled again");
+        // A waker can run any code, so it is cloned and dropped outside the lock.
+        let waker = context.waker().clone();
+        let mut joint = cell.joint().lock();
+        let after = match *joint {
+            Joint::Unfinished(_) => Joint::Unfinished(Some(waker)),
+            _ => Joint::Detached,
+        };
+        let before = mem::replace(&mut *joint, after);
+        drop(joint);
+
+        let Joint::Finished(outcome) = before else { return Poll::Pending };
+        self.0 = None;
+        Poll::Ready(outcome)
+    }
+}
+
+impl<R> Drop for JoinHandle<R> {
+    fn drop(&mut self) {
+        if let Some(cell) = &self.0 {
+            // This may be the task's output, whose destructor may panic.
+            let before = mem::replace(&mut *cell.joint().lock(), Joint::Detached);
+            discard(before);
+        }
+    }
+}
+
+impl<R> fmt::Debug for JoinHandle<R> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("JoinHandle").field("is_finished", &self.is_finished()).finish()
+    }
+}
