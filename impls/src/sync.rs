@@ -57,7 +57,7 @@ pub(crate) use backend::{
     usual_stack, with_room,
 };
 pub use std::sync::atomic::Ordering;
-pub(crate) use waiting::{retry, spin_then_wait, spin_until};
+pub(crate) use waiting::{retry, spin_then_wait, spin_until, waits};
 
 /// The backend that provides the synchronization primitives in a build of this crate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -12,11 +12,17 @@ use crate::sync;
 /// Performs one of the ready cases, if there is one, and returns its index.
 #[inline]
 pub(super) fn attempt(cases: &mut [impl DerefMut<Target: Case>], claim: Claim) -> Option<usize> {
-    // A Fisher-Yates shuffle: each ready case is equally likely to come first.
-    for last in (1..cases.len()).rev() {
-        cases.swap(last, sync::random_below(last + 1));
+    // A Fisher-Yates shuffle that stops at a ready case: each is equally likely to come first.
+    for tried in 0..cases.len() {
+        let later = cases.len() - tried - 1;
+        let distance = if later == 0 { 0 } else { sync::random_below(later + 1) };
+        let case = if distance == later { tried } else { tried + 1 + distance };
+        if cases[case].attempt(claim) {
+            return Some(case);
+        }
+        cases.swap(tried, case);
     }
-    cases.iter_mut().position(|case| case.attempt(claim))
+    None
 }
 
 /// Performs a ready case without waiting. Returns `None` only if there was a moment at which none

@@ -116,7 +116,7 @@ macro_rules! __select {
                 selection.poll([$($case.as_mut().and_then(|case| case.if_on())),+], context)
             })
             .await;
-            ($($case.and_then(|case| case.into_result()),)+)
+            ($($case.as_mut().and_then(|case| case.take_result()),)+)
         };
         $(if let ::core::option::Option::Some(_result) = $case {
             $(let $result = _result;)?
@@ -151,7 +151,7 @@ impl<'a, T> RecvCase<'a, T> {
 
     /// Returns the result, if this case has taken place.
     #[inline]
-    pub fn into_result(mut self) -> Option<Result<T, Closed>> {
+    pub fn take_result(&mut self) -> Option<Result<T, Closed>> {
         self.0.result.take()
     }
 }
@@ -175,8 +175,8 @@ impl<'a, T> SendCase<'a, T> {
 
     /// Returns the result, if this case has taken place.
     #[inline]
-    pub fn into_result(self) -> Option<Result<(), Closed>> {
-        self.case.result
+    pub fn take_result(&mut self) -> Option<Result<(), Closed>> {
+        self.case.result.take()
     }
 }
 

@@ -316,6 +316,11 @@ pub(super) fn step<T, R>(
     let mut to_wake = Sleepers::new();
     let result = section(&mut state, &mut to_wake);
     drop(state);
-    to_wake.wake();
+    if to_wake.is_empty() {
+        // It owns nothing, and its destructor would slow every step.
+        std::mem::forget(to_wake);
+    } else {
+        to_wake.wake();
+    }
     result
 }

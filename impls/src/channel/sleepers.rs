@@ -29,13 +29,15 @@ impl<T> Sleepers<T> {
         asleep.is_some()
     }
 
-    /// Wakes the calls. No channel may be locked, because a waker can run any code.
     #[inline]
-    pub(super) fn wake(self) {
-        if self.first.is_none() {
-            // It owns nothing, and its destructor would slow every step.
-            return std::mem::forget(self);
+    pub(super) fn is_empty(&self) -> bool {
+        self.first.is_none()
+    }
+
+    /// Wakes the calls. No channel may be locked, because a waker can run any code.
+    pub(super) fn wake(&self) {
+        for seat in self.first.iter().chain(&self.others) {
+            seat.waiter().wake();
         }
-        self.first.iter().chain(&self.others).for_each(|seat| seat.waiter().wake());
     }
 }

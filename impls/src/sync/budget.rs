@@ -6,8 +6,11 @@ use std::time::Duration;
 
 use super::{Deadline, KIND, Kind};
 
-/// The number of calls from one reading of the clock to the next.
-const CALLS: u32 = 16;
+/// The number of calls before the first reading of the clock. Most polls make fewer.
+const FIRST_CALLS: u32 = 8;
+/// The most calls between two readings. The number starts at 2, in case each step is slow, and
+/// doubles.
+const MAX_CALLS: u32 = 64;
 /// The time for which a poll may go on after its first reading of the clock. A receiver that yields
 /// much sooner never empties a full channel, so each of its senders would keep waiting.
 const SLICE: Duration = Duration::from_micros(250);
@@ -21,7 +24,8 @@ enum Slice {
     Unlimited,
     /// The poll has not read the clock yet.
     Unmeasured,
-    Until(Deadline),
+    /// The end of the slice, and the number of calls between two readings of the clock.
+    Until(Deadline, u32),
     /// The slice is over, and this many further calls yield before a new one begins.
     Over(u32),
 }
@@ -37,7 +41,7 @@ thread_local! {
 pub(crate) fn limit<R>(poll: impl FnOnce() -> R) -> R {
     // All threads of an explorer would share the slice, so there is none.
     if KIND == Kind::Std {
-        UNCHECKED.set(CALLS);
+        UNCHECKED.set(FIRST_CALLS);
         CURRENT.set(Slice::Unmeasured);
     }
     let result = poll();
@@ -57,16 +61,20 @@ pub(crate) fn spend(waker: &Waker) -> Poll<()> {
 #[cold]
 fn check(waker: &Waker) -> Poll<()> {
     let slice = match CURRENT.get() {
-        Slice::Unmeasured | Slice::Over(0) => Slice::Until(Deadline::after(SLICE)),
-        Slice::Until(end) if end.has_passed() => Slice::Over(YIELDS),
+        Slice::Unlimited => Slice::Unlimited,
+        Slice::Unmeasured | Slice::Over(0) => Slice::Until(Deadline::after(SLICE), 2),
+        Slice::Until(end, _) if end.has_passed() => Slice::Over(YIELDS),
+        Slice::Until(end, calls) => Slice::Until(end, MAX_CALLS.min(2 * calls)),
         Slice::Over(left) => Slice::Over(left - 1),
-        unchanged => unchanged,
     };
     CURRENT.set(slice);
-    if let Slice::Over(_) = slice {
-        waker.wake_by_ref();
-        return Poll::Pending;
+    match slice {
+        Slice::Over(_) => {
+            waker.wake_by_ref();
+            return Poll::Pending;
+        }
+        Slice::Until(_, calls) => UNCHECKED.set(calls),
+        Slice::Unlimited | Slice::Unmeasured => UNCHECKED.set(u32::MAX),
     }
-    UNCHECKED.set(CALLS);
     Poll::Ready(())
 }

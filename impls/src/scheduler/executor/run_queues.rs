@@ -92,14 +92,15 @@ impl RunQueues {
         Some(job)
     }
 
-    /// Steals the older half of the first queue that has jobs. Returns the oldest job, and moves
-    /// the others to the empty run queue of `thief`, who must then wake another worker.
-    pub(super) fn steal(&self, thief: usize) -> Option<JobRef> {
+    /// Steals the older half of the first queue that has jobs, but at most `batch`. Returns the
+    /// oldest job, and moves the others to the empty run queue of `thief`. The caller must then
+    /// wake another worker.
+    pub(super) fn steal(&self, thief: usize, batch: usize) -> Option<JobRef> {
         let count = self.queues.len();
         (1..count).find_map(|distance| {
             let mut victim = self.queues[(thief + distance) % count].0.lock();
             let oldest = victim.queue.pop_front()?;
-            let half = victim.queue.len() / 2;
+            let half = (victim.queue.len() / 2).min(batch - 1);
             let others: Vec<_> = victim.queue.drain(..half).collect();
             drop(victim);
 
@@ -131,9 +132,9 @@ impl RunQueues {
 
     /// Makes the idle worker `thief` the watcher, for as long as one is needed. `nap` sleeps
     /// briefly, and returns `false` if a notification has ended the sleep.
-    pub(super) fn watch(&self, thief: usize, nap: impl Fn() -> bool) -> Watched {
+    pub(super) fn watch(&self, thief: usize, batch: usize, nap: impl Fn() -> bool) -> Watched {
         while self.needs_watcher() && self.watchers.swap(1, Relaxed) == 0 {
-            let watched = self.nap_and_steal(thief, &nap);
+            let watched = self.nap_and_steal(thief, batch, &nap);
             self.watchers.swap(0, Relaxed);
             if !matches!(watched, Watched::Nothing) {
                 return watched;
@@ -145,13 +146,13 @@ impl RunQueues {
         Watched::Nothing
     }
 
-    fn nap_and_steal(&self, thief: usize, nap: impl Fn() -> bool) -> Watched {
+    fn nap_and_steal(&self, thief: usize, batch: usize, nap: impl Fn() -> bool) -> Watched {
         while self.active.load(Relaxed) > 0 {
             if !nap() {
                 return Watched::Notified;
             }
             (0..self.queues.len()).for_each(|owner| self.inspect(owner));
-            if let Some(job) = self.steal(thief) {
+            if let Some(job) = self.steal(thief, batch) {
                 return Watched::Stolen(job);
             }
         }

@@ -5,9 +5,6 @@ use std::time::Duration;
 use crate::sync::Ordering::{Relaxed, SeqCst};
 use crate::sync::{self, AtomicU32, AtomicU64, Deadline, Waited, fence};
 
-/// The length of a [nap](Sleep::nap).
-pub(super) const NAP: Duration = Duration::from_micros(50);
-
 /// An eventcount on which idle workers sleep, with a count of those workers.
 ///
 /// A worker that has found no task [announces](Self::announce) that it is idle, searches once more,
@@ -67,10 +64,10 @@ impl Sleep {
         sync::wait(&self.epoch, epoch, Deadline::NEVER);
     }
 
-    /// Like [`sleep`](Self::sleep), but also ends after [`NAP`]. Returns whether it has ended in
+    /// Like [`sleep`](Self::sleep), but also ends after `length`. Returns whether it has ended in
     /// that way. The worker has then consumed no wake-up, and may sleep again with the same epoch.
-    pub(super) fn nap(&self, epoch: u32) -> bool {
-        sync::wait(&self.epoch, epoch, Deadline::after(NAP)) == Waited::Expired
+    pub(super) fn nap(&self, epoch: u32, length: Duration) -> bool {
+        sync::wait(&self.epoch, epoch, Deadline::after(length)) == Waited::Expired
     }
 
     /// Stops counting the worker as idle. Call it once after each [`announce`](Self::announce).

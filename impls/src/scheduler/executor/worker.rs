@@ -1,6 +1,7 @@
 //! The executor's worker threads.
 
 mod join;
+mod pace;
 #[cfg(all(test, not(any(model_loom, model_shuttle))))]
 mod tests;
 mod woken;
@@ -108,7 +109,8 @@ impl Worker {
         if !self.pool.uses_futures() {
             return false;
         }
-        match self.pool.run_queues.watch(self.number(), nap) {
+        let pace = &self.turns.pace;
+        match self.pool.run_queues.watch(self.number(), pace.batch(), || nap(pace.pause())) {
             Watched::Nothing => return false,
             Watched::Notified => {}
             Watched::Stolen(job) => {

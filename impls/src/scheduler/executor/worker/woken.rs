@@ -5,10 +5,10 @@ use std::cell::Cell;
 use std::time::Duration;
 
 use super::Worker;
+use super::pace::Pace;
 use crate::scheduler::executor::job::JobRef;
 use crate::scheduler::executor::pool::Pool;
 use crate::scheduler::executor::run_queues::End;
-use crate::scheduler::executor::sleep::NAP;
 use crate::sync::{Deadline, production_or_explored};
 
 /// The most woken tasks, or other jobs, that a worker runs in a row while the other kind waits.
@@ -35,8 +35,7 @@ pub(super) struct Turns {
     victim: Cell<usize>,
     /// The earliest time of the next rescue. It is `None` before the first.
     next_rescue: Cell<Option<Deadline>>,
-    /// The earliest time of the next theft. It is `None` before the first.
-    next_theft: Cell<Option<Deadline>>,
+    pub(super) pace: Pace,
 }
 
 impl Turns {
@@ -47,14 +46,14 @@ impl Turns {
             count: Cell::new(0),
             victim: Cell::new(0),
             next_rescue: Cell::new(None),
-            next_theft: Cell::new(None),
+            pace: Pace::new(),
         }
     }
 
     /// Records that the worker has stolen woken tasks.
     pub(super) fn note_theft(&self) {
         self.has_woken.set(true);
-        self.next_theft.set(Some(Deadline::after(NAP)));
+        self.pace.note_theft();
     }
 }
 
@@ -124,10 +123,11 @@ impl Worker {
     /// Steals tasks that another worker has woken, unless this worker has just done so. A batch
     /// that ends so soon has cost more to move than to run.
     pub(super) fn steal_woken(&self) -> Option<JobRef> {
-        if !self.turns.next_theft.get().is_none_or(Deadline::has_passed) {
+        if !self.turns.pace.note_end() {
             return None;
         }
-        self.pool.run_queues.steal(self.number()).inspect(|_| self.turns.note_theft())
+        let job = self.pool.run_queues.steal(self.number(), self.turns.pace.batch());
+        job.inspect(|_| self.turns.note_theft())
     }
 
     /// Queues a task that this worker has woken. A task that has yielded goes to the `Queue`.

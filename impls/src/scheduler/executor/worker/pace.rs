@@ -1,0 +1,62 @@
+//! The pace at which a worker steals woken tasks.
+//!
+//! Tasks that do little but use one channel are several times faster on one core than on two, where
+//! they contend for its lock. So a thief that has mostly waited for locks backs off.
+
+use std::cell::Cell;
+use std::time::{Duration, Instant};
+
+use crate::sync::{self, Deadline};
+
+/// The usual length of a nap, and the least time between two thefts.
+const MIN_PAUSE: Duration = Duration::from_micros(50);
+/// The longest that a thief backs off. A task behind a blocked worker may wait twice as long.
+const MAX_PAUSE: Duration = Duration::from_micros(3200);
+/// A thief backs off if it has waited more often than once in this time.
+const WAIT_INTERVAL: Duration = Duration::from_micros(20);
+
+/// A worker's record of its thefts.
+pub(super) struct Pace {
+    pause: Cell<Duration>,
+    /// The earliest time of the next theft. It is `None` before the first.
+    next_theft: Cell<Option<Deadline>>,
+    /// The time of the last theft and the thread's waits until then, while its tasks last.
+    theft: Cell<Option<(Instant, u32)>>,
+}
+
+impl Pace {
+    pub(super) fn new() -> Self {
+        Self { pause: Cell::new(MIN_PAUSE), next_theft: Cell::new(None), theft: Cell::new(None) }
+    }
+
+    /// Returns the length of the next nap.
+    pub(super) fn pause(&self) -> Duration {
+        self.pause.get()
+    }
+
+    /// Returns the most tasks to steal at once. The fewer they are, the sooner contention ends.
+    pub(super) fn batch(&self) -> usize {
+        // The real time must not change an execution under loom or shuttle.
+        let pause = if sync::KIND == sync::Kind::Std { self.pause() } else { MIN_PAUSE };
+        (MAX_PAUSE.as_micros() / pause.as_micros()) as usize
+    }
+
+    pub(super) fn note_theft(&self) {
+        self.next_theft.set(Some(Deadline::after(MIN_PAUSE)));
+        self.theft.set(Some((Instant::now(), sync::waits())));
+    }
+
+    /// Records that the worker has run out of jobs, and returns whether it may steal at once.
+    pub(super) fn note_end(&self) -> bool {
+        if let Some((time, waits)) = self.theft.take() {
+            let waits = sync::waits().wrapping_sub(waits);
+            if WAIT_INTERVAL * waits > time.elapsed() {
+                self.pause.set(MAX_PAUSE.min(self.pause.get() * 2));
+                self.next_theft.set(Some(Deadline::after(self.pause.get())));
+            } else {
+                self.pause.set(MIN_PAUSE.max(self.pause.get() / 2));
+            }
+        }
+        self.next_theft.get().is_none_or(Deadline::has_passed)
+    }
+}
