@@ -180,7 +180,7 @@ fn ratios(subjects: &[Vec<Figures>]) -> String {
 }
 
 /// Formats the first, second or third quartile. One that lies between two values is their mean.
-fn quartile(mut values: Vec<f64>, number: usize) -> String {
+pub fn quartile(mut values: Vec<f64>, number: usize) -> String {
     values.sort_by(f64::total_cmp);
     let Some(last) = values.len().checked_sub(1) else { return "–".to_owned() };
     match values[last * number / 4].midpoint(values[(last * number).div_ceil(4)]) {
@@ -191,7 +191,7 @@ fn quartile(mut values: Vec<f64>, number: usize) -> String {
 }
 
 /// Prints each row as soon as it is measured. Prints nothing if there is no row.
-fn print_table(heading: &str, columns: &[&str], rows: impl Iterator<Item = String>) {
+pub fn print_table(heading: &str, columns: &[&str], rows: impl Iterator<Item = String>) {
     for (number, row) in rows.enumerate() {
         if number == 0 {
             println!("\n| {heading} | {} |", columns.join(" | "));

@@ -1,0 +1,257 @@
+//! The loads, written once for every subject in Rust. Each checks its result, and returns its
+//! number of operations.
+
+use std::hint::black_box;
+use std::pin::Pin;
+use std::time::{Duration, Instant};
+use std::{array, fs, mem};
+
+use bisim::task::block_on;
+
+use crate::subjects::Subject;
+
+/// The names of the loads. The number after a slash is the capacity of the channels.
+pub(crate) const NAMES: [&str; 17] = [
+    "ping-pong/0",
+    "ping-pong/1",
+    "chain/0",
+    "chain/1",
+    "sieve/0",
+    "sieve/1",
+    "4-to-4/64",
+    "fan-in/0",
+    "fan-in/64",
+    "select/64",
+    "tree",
+    "work/1",
+    "work/64",
+    "pairs/1",
+    "requests/64",
+    "timeouts/1",
+    "memory/1",
+];
+
+/// Runs a load in a task. Returns its cost, or `None` if the subject's channel does not suit it.
+pub(crate) fn measure<S: Subject>(name: &str) -> Option<f64> {
+    let (load, capacity) = name.split_once('/').unwrap_or((name, "1"));
+    let (load, capacity) = (load.to_owned(), capacity.parse().ok()?);
+    if !S::IS_LIKE_GO && (capacity == 0 || load == "4-to-4") {
+        return None;
+    }
+    // Start the workers first.
+    block_on(S::spawn(async { 0 }));
+    if load == "memory" {
+        return Some(block_on(S::spawn(memory::<S>(capacity))) as f64);
+    }
+
+    let start = Instant::now();
+    let operations = block_on(S::spawn(async move {
+        match load.as_str() {
+            "ping-pong" => ping_pong::<S, false>(capacity, 300_000).await,
+            "chain" => chain::<S>(capacity).await,
+            "sieve" => sieve::<S>(capacity).await,
+            "4-to-4" => flow::<S>([4, 4], capacity, 250_000, 0).await,
+            "fan-in" => flow::<S>([1_000, 1], capacity, 300, 0).await,
+            "select" => select::<S>(capacity).await,
+            "work" => flow::<S>([1, 1], capacity, 2_000, 10_000).await,
+            "pairs" => {
+                sum((0..64).map(|_| S::spawn(ping_pong::<S, false>(capacity, 10_000)))).await
+            }
+            "requests" => requests::<S>(capacity).await,
+            "timeouts" => ping_pong::<S, true>(capacity, 100_000).await,
+            _ => {
+                assert_eq!(tree::<S>(0, 1_000_000).await, 499_999_500_000);
+                1_111_111
+            }
+        }
+    }));
+    Some(start.elapsed().as_nanos() as f64 / operations as f64)
+}
+
+/// Starts all `tasks`, and then adds up their results.
+async fn sum(tasks: impl Iterator<Item: Future<Output = u64>>) -> u64 {
+    let mut sum = 0;
+    for task in Vec::from_iter(tasks) {
+        sum += task.await;
+    }
+    sum
+}
+
+/// Starts a task that sends `map(value)` for each value that it receives, unless that is `None`.
+fn stage<S: Subject>(
+    mut from: S::Receiver<u64>,
+    to: S::Sender<u64>,
+    map: impl Fn(u64) -> Option<u64> + Send + 'static,
+) {
+    drop(S::spawn(async move {
+        while let Some(value) = S::recv(&mut from).await {
+            if let Some(value) = map(value) {
+                S::send(&to, value).await;
+            }
+        }
+        0
+    }));
+}
+
+/// Two tasks pass a value back and forth. If `IS_TIMED`, each reply has a timeout of its own.
+async fn ping_pong<S: Subject, const IS_TIMED: bool>(capacity: usize, rounds: u64) -> u64 {
+    let ((ping, pings), (pong, mut pongs)) = (S::channel(capacity), S::channel(capacity));
+    stage::<S>(pings, pong, |value| Some(value + 1));
+    for round in 0..rounds {
+        S::send(&ping, round).await;
+        let reply = match IS_TIMED {
+            true => S::recv_within(&mut pongs, Duration::from_mins(1)).await,
+            false => S::recv(&mut pongs).await,
+        };
+        assert_eq!(reply, Some(round + 1));
+    }
+    rounds
+}
+
+/// Starts a chain of tasks, through which one value passes.
+async fn chain<S: Subject>(capacity: usize) -> u64 {
+    const TASKS: u64 = 100_000;
+    let (mut first, mut last) = S::channel(capacity);
+    for _ in 0..TASKS {
+        let (sender, mut from) = S::channel::<u64>(capacity);
+        let to = mem::replace(&mut first, sender);
+        drop(S::spawn(async move {
+            let value = S::recv(&mut from).await.expect("the value comes");
+            u64::from(S::send(&to, value + 1).await)
+        }));
+    }
+    S::send(&first, 0).await;
+    assert_eq!(S::recv(&mut last).await, Some(TASKS));
+    TASKS
+}
+
+/// Finds the first thousand primes, with one task for each that drops its multiples.
+async fn sieve<S: Subject>(capacity: usize) -> u64 {
+    const PRIMES: u64 = 1_000;
+    let (numbers, mut candidates) = S::channel(capacity);
+    drop(S::spawn(async move {
+        let mut number = 2;
+        while S::send(&numbers, number).await {
+            number += 1;
+        }
+        0
+    }));
+    let mut prime = 0;
+    for _ in 0..PRIMES {
+        prime = S::recv(&mut candidates).await.expect("the numbers do not end");
+        let (to, next) = S::channel(capacity);
+        let from = mem::replace(&mut candidates, next);
+        stage::<S>(from, to, move |number| (!number.is_multiple_of(prime)).then_some(number));
+    }
+    assert_eq!(prime, 7_919);
+    PRIMES * PRIMES / 2
+}
+
+/// Senders and receivers share one channel. Both do `work` multiplications for each value.
+async fn flow<S: Subject>(tasks: [u64; 2], capacity: usize, values: u64, work: u64) -> u64 {
+    let [senders, receivers] = tasks;
+    let compute = move |value: u64| {
+        let step = |it: u64, _| black_box(it.wrapping_mul(0x5851_f42d_4c95_7f2d).wrapping_add(1));
+        (0..work).fold(value, step)
+    };
+    let (sender, receiver) = S::channel(capacity);
+    let mut ends = Vec::from_iter((1..receivers).map(|_| S::share(&receiver)));
+    ends.push(receiver);
+    let sums = Vec::from_iter(ends.into_iter().map(|mut from| {
+        S::spawn(async move {
+            let mut sum = 0;
+            while let Some(value) = S::recv(&mut from).await {
+                compute(value);
+                sum += value;
+            }
+            sum
+        })
+    }));
+
+    for to in vec![sender; senders as usize] {
+        drop(S::spawn(async move {
+            for value in 0..values {
+                compute(value);
+                S::send(&to, value).await;
+            }
+            0
+        }));
+    }
+    assert_eq!(sum(sums.into_iter()).await, senders * values * (values - 1) / 2);
+    senders * values
+}
+
+/// One task selects between two channels, which two other tasks keep full.
+async fn select<S: Subject>(capacity: usize) -> u64 {
+    const SELECTS: u64 = 600_000;
+    let [mut first, mut second] = [(); 2].map(|()| {
+        let (to, from) = S::channel(capacity);
+        drop(S::spawn(async move {
+            while S::send(&to, 1).await {}
+            0
+        }));
+        from
+    });
+    for _ in 0..SELECTS {
+        assert_eq!(S::recv_either(&mut first, &mut second).await, Some(1));
+    }
+    SELECTS
+}
+
+/// Adds up `size` numbers from `first` on, in a tree of tasks that each join ten children.
+fn tree<S: Subject>(first: u64, size: u64) -> Pin<Box<dyn Future<Output = u64> + Send>> {
+    Box::pin(async move {
+        let part = size / 10;
+        let children: [_; 10] = array::from_fn(|child| {
+            let first = first + child as u64 * part;
+            S::spawn(async move { if part == 1 { first } else { tree::<S>(first, part).await } })
+        });
+        let mut sum = 0;
+        for child in children {
+            sum += child.await;
+        }
+        sum
+    })
+}
+
+/// A hundred clients call one server. Each request has a new channel for its reply.
+async fn requests<S: Subject>(capacity: usize) -> u64 {
+    const REQUESTS: u64 = 3_000;
+    let (server, mut requests) = S::channel::<(u64, S::Sender<u64>)>(capacity);
+    drop(S::spawn(async move {
+        while let Some((value, client)) = S::recv(&mut requests).await {
+            S::send(&client, value + 1).await;
+        }
+        0
+    }));
+    let client = |server| async move {
+        for value in 0..REQUESTS {
+            let (client, mut reply) = S::channel(1);
+            S::send(&server, (value, client)).await;
+            assert_eq!(S::recv(&mut reply).await, Some(value + 1));
+        }
+        REQUESTS
+    };
+    sum(vec![server; 100].into_iter().map(client).map(S::spawn)).await
+}
+
+/// Returns the resident bytes of a task that waits on a channel of its own. It needs Linux.
+async fn memory<S: Subject>(capacity: usize) -> u64 {
+    const TASKS: u64 = 100_000;
+    let resident = || {
+        let status = fs::read_to_string("/proc/self/status").ok()?;
+        let mut words = status.split_whitespace().skip_while(|word| *word != "VmRSS:");
+        Some(words.nth(1)?.parse::<u64>().ok()? * 1_024)
+    };
+    let (before, (began, mut begun), mut senders) = (resident(), S::channel(64), Vec::new());
+    for _ in 0..TASKS {
+        let ((sender, mut from), began) = (S::channel(capacity), began.clone());
+        senders.push(sender);
+        drop(S::spawn(async move {
+            S::send(&began, 0_u64).await;
+            S::recv(&mut from).await.unwrap_or(0)
+        }));
+        S::recv(&mut begun).await;
+    }
+    resident().zip(before).map_or(0, |(after, before)| (after - before) / TASKS)
+}

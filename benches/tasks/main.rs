@@ -1,0 +1,85 @@
+//! Tasks and their channels, beside Go, tokio with its own channel, and tokio with kanal's.
+//!
+//! ```sh
+//! cargo bench -p bisim-benches --bench tasks -- sieve
+//! ```
+//!
+//! The arguments select the loads whose names contain all of them, and `--quick` runs only one
+//! round. Each run is a process of its own, with one worker for each core, and the subjects take
+//! turns. `loads.rs` has the loads, and `main.go` the same ones in Go, which must be installed.
+//!
+//! A row has each subject's median cost: the nanoseconds of one operation, or the resident bytes of
+//! one task. A ratio divides a peer's cost by ours in the same round.
+
+mod loads;
+mod subjects;
+
+use std::env;
+use std::process::{Command, ExitCode};
+
+use bisim_benches::load::{is_selected, print_table, quartile};
+use subjects::{Bisim, Kanal, Tokio};
+
+const SUBJECTS: [&str; 4] = ["bisim", "Go", "tokio", "kanal"];
+/// The argument with which this program runs one load of one subject, and prints its cost.
+const RUN: &str = "--run";
+const GO_PROGRAM: &str = concat!(env!("CARGO_TARGET_TMPDIR"), "/go-tasks");
+
+fn main() -> ExitCode {
+    if let [_, flag, subject, load] = &Vec::from_iter(env::args())[..]
+        && flag == RUN
+    {
+        let cost = match subject.as_str() {
+            "bisim" => loads::measure::<Bisim>(load),
+            "tokio" => loads::measure::<Tokio>(load),
+            _ => loads::measure::<Kanal>(load),
+        };
+        cost.inspect(|cost| println!("{cost}"));
+        return ExitCode::SUCCESS;
+    }
+
+    let source = concat!(env!("CARGO_MANIFEST_DIR"), "/tasks/main.go");
+    let built = Command::new("go").args(["build", "-o", GO_PROGRAM, source]).status();
+    if !built.is_ok_and(|status| status.success()) {
+        eprintln!("error: `go build` has failed: install Go 1.25 or later");
+        return ExitCode::FAILURE;
+    }
+    let selected = Vec::from_iter(loads::NAMES.into_iter().filter(|load| is_selected(&[load])));
+    if selected.is_empty() {
+        eprintln!("no load is selected: write a part of one of {}", loads::NAMES.join(", "));
+    }
+    let heading = format!("tasks: {}", SUBJECTS.join(" / "));
+    let columns = ["ns or bytes", "quartiles of our ratio to each peer"];
+    print_table(&heading, &columns, selected.into_iter().map(row));
+    ExitCode::SUCCESS
+}
+
+/// Runs `load` in rounds, each of which begins with another subject, and formats its row.
+fn row(load: &str) -> String {
+    let rounds = if env::args().any(|word| word == "--quick") { 1 } else { 2 * SUBJECTS.len() };
+    let mut costs = SUBJECTS.map(|_| Vec::new());
+    for round in 0..rounds {
+        for subject in (round..round + SUBJECTS.len()).map(|turn| turn % SUBJECTS.len()) {
+            costs[subject].extend(run(SUBJECTS[subject], load));
+        }
+    }
+
+    let quartiles = |peer: &Vec<f64>| {
+        let ratios = Vec::from_iter(peer.iter().zip(&costs[0]).map(|(theirs, ours)| theirs / ours));
+        [1, 2, 3].map(|number| quartile(ratios.clone(), number)).join(" ")
+    };
+    let ratios = Vec::from_iter(costs[1..].iter().map(quartiles)).join(" / ");
+    format!("{load} | {} | {ratios}", costs.map(|costs| quartile(costs, 2)).join(" / "))
+}
+
+/// Returns the cost of `load` in a new process, or `None` if the subject cannot run it.
+fn run(subject: &str, load: &str) -> Option<f64> {
+    let this = env::current_exe().expect("the benchmark can start copies of itself");
+    let output = match subject {
+        "Go" => Command::new(GO_PROGRAM).arg(load).output(),
+        _ => Command::new(this).args([RUN, subject, load]).output(),
+    };
+    let output = output.expect("the program was just built");
+    assert!(output.status.success(), "{subject}: {}", String::from_utf8_lossy(&output.stderr));
+    String::from_utf8_lossy(&output.stdout).trim().parse().ok()
+}
