@@ -25,8 +25,8 @@ use crate::sync::budget;
 /// - A future that is woken, and then kept but never polled, holds a place in the buffer. Other
 ///   senders may wait for that place.
 /// - A loop of `try_send` can take each free place before this future does.
-/// - A send that need not wait does not yield, so a loop of such sends keeps its worker. On tokio,
-///   wrap the send in `tokio::task::coop::cooperative`.
+/// - On another runtime, a send that need not wait does not yield, so a loop of such sends keeps
+///   its worker. On tokio, wrap the send in `tokio::task::coop::cooperative`.
 #[must_use = "a future does nothing before it is awaited"]
 pub struct SendFuture<'a, T> {
     channel: &'a Shared<T>,
@@ -117,8 +117,8 @@ impl<T> fmt::Debug for SendFuture<'_, T> {
 /// - A future that is woken, and then kept but never polled, holds a value. Other receivers may
 ///   wait for that value, on a rendezvous even after a close.
 /// - A loop of `try_recv` can take each value before this future does.
-/// - A receive that need not wait does not yield, so a loop of such receives keeps its worker. On
-///   tokio, wrap the receive in `tokio::task::coop::cooperative`.
+/// - On another runtime, a receive that need not wait does not yield, so a loop of such receives
+///   keeps its worker. On tokio, wrap the receive in `tokio::task::coop::cooperative`.
 #[must_use = "a future does nothing before it is awaited"]
 pub struct RecvFuture<'a, T> {
     channel: &'a Shared<T>,

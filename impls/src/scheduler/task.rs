@@ -10,11 +10,14 @@ use crate::sync::{ThreadId, thread_id};
 /// The payload of a panic.
 pub(super) type Payload = Box<dyn Any + Send>;
 
-/// The treatment of pending tasks when an executor or a task queue shuts down. A task that has
-/// already started runs to completion in both modes.
+/// The treatment of pending tasks when an executor or a task queue shuts down. A closure that has
+/// already started runs to completion in both modes. A future that has started only finishes its
+/// current poll, and is then dropped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Shutdown {
-    /// Runs all tasks that were already spawned.
+    /// Runs all closures that were already spawned. Polls each future that has not started once.
+    /// Such a future finishes unless it waits, yields, or uses up
+    /// [its time slice](crate::task#scheduling).
     Drain,
     /// Drops the tasks that have not started. Their handles report the cancellation.
     Cancel,
@@ -76,7 +79,8 @@ impl<F> Error for SubmitError<F> {}
 pub enum JoinError {
     /// The task panicked with this payload.
     Panicked(Panic),
-    /// The task was cancelled before it started.
+    /// The task was dropped without finishing. A closure had not started. A future may have run up
+    /// to any `await`, or was spawned after the shutdown.
     Cancelled,
 }
 
@@ -117,7 +121,7 @@ impl fmt::Display for JoinError {
             Self::Panicked(panic) => {
                 write!(f, "the task panicked: {}", panic.message().unwrap_or("not with a text"))
             }
-            Self::Cancelled => f.write_str("the task was cancelled before it began"),
+            Self::Cancelled => f.write_str("the task was cancelled"),
         }
     }
 }

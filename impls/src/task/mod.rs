@@ -1,26 +1,6 @@
-//! Running a future on a thread, and timers for tasks on any runtime.
+//! Light tasks like Go's goroutines, and timers for tasks on any runtime.
 //!
-//! A task can await [a channel](crate::channel#tasks), a [`select!`](crate::select), a
-//! [`WaitGroup`](crate::lock::WaitGroup) and a [`TokenLock`](crate::lock::TokenLock). None of them
-//! depends on a runtime, and threads can use the same values with the blocking calls.
-//!
-//! ```
-//! use std::time::Duration;
-//!
-//! use bisim::{channel, select, task};
-//!
-//! let (_sender, receiver) = channel::bounded::<&str>(1);
-//! let reply = task::block_on(async {
-//!     select! {
-//!         recv(receiver) -> reply => reply.ok(),
-//!         recv(task::after(Duration::from_millis(5))) => None,
-//!     }
-//! });
-//! assert_eq!(reply, None);
-//! ```
-//!
-//! All timers share one thread, which starts with the first and ends with the process. They use the
-//! real clock, in whole milliseconds, and never fire early.
+#![doc = include_str!("README.md")]
 
 #[cfg(not(any(model_loom, model_shuttle)))]
 mod alarm;

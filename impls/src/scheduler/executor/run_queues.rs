@@ -130,6 +130,12 @@ impl RunQueues {
         self.active.load(Relaxed) > 0 && self.watchers.load(Relaxed) == 0
     }
 
+    /// Returns whether no run queue is active, and no worker watches.
+    #[cfg(all(test, not(any(model_loom, model_shuttle))))]
+    pub(super) fn is_at_rest(&self) -> bool {
+        self.active.load(Relaxed) == 0 && self.watchers.load(Relaxed) == 0
+    }
+
     /// Makes the idle worker `thief` the watcher, for as long as one is needed. `nap` sleeps
     /// briefly, and returns `false` if a notification has ended the sleep.
     pub(super) fn watch(&self, thief: usize, batch: usize, nap: impl Fn() -> bool) -> Watched {
