@@ -38,15 +38,14 @@ pub(crate) fn measure<S: Subject>(name: &str) -> Option<f64> {
     if !S::IS_LIKE_GO && (capacity == 0 || load == "4-to-4") {
         return None;
     }
-    // Start the workers first.
-    block_on(S::spawn(async { 0 }));
     if load == "memory" {
         return Some(block_on(S::spawn(memory::<S>(capacity))) as f64);
     }
 
-    let start = Instant::now();
-    let operations = block_on(S::spawn(async move {
-        match load.as_str() {
+    // The task reads the clock, as Go's main goroutine does.
+    let picoseconds = block_on(S::spawn(async move {
+        let start = Instant::now();
+        let operations = match load.as_str() {
             "ping-pong" => ping_pong::<S, false>(capacity, 300_000).await,
             "chain" => chain::<S>(capacity).await,
             "sieve" => sieve::<S>(capacity).await,
@@ -63,9 +62,10 @@ pub(crate) fn measure<S: Subject>(name: &str) -> Option<f64> {
                 assert_eq!(tree::<S>(0, 1_000_000).await, 499_999_500_000);
                 1_111_111
             }
-        }
+        };
+        start.elapsed().as_nanos() as u64 * 1_000 / operations
     }));
-    Some(start.elapsed().as_nanos() as f64 / operations as f64)
+    Some(picoseconds as f64 / 1e3)
 }
 
 /// Starts all `tasks`, and then adds up their results.
@@ -85,8 +85,10 @@ fn stage<S: Subject>(
 ) {
     drop(S::spawn(async move {
         while let Some(value) = S::recv(&mut from).await {
-            if let Some(value) = map(value) {
-                S::send(&to, value).await;
+            if let Some(value) = map(value)
+                && !S::send(&to, value).await
+            {
+                break;
             }
         }
         0
