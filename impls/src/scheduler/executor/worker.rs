@@ -129,9 +129,9 @@ impl Worker {
             // Read the flag first: a search that follows the shutdown finds every accepted task.
             let saw_shutdown = self.pool.sleepers.is_shutting_down();
             let shutdown_begins = || !saw_shutdown && self.pool.sleepers.is_shutting_down();
-            let mut job = stolen.take();
-            if job.is_none() && self.pool.uses_futures() {
-                job = self.find_in_turn().or_else(|| self.find());
+            let mut job = None;
+            if self.pool.uses_futures() {
+                job = stolen.take().or_else(|| self.find_in_turn()).or_else(|| self.find());
                 if job.is_none() {
                     // A theft may activate this worker's run queue, which then needs a watcher.
                     was_idle = true;
