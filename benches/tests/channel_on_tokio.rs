@@ -111,7 +111,7 @@ fn threads_and_tasks_all_get_turns() {
         runtime.spawn(async move {
             while !is_over() {
                 bisim::select! {
-                    send(sender, &mut Some(())) => TURNS[user].fetch_add(1, Relaxed),
+                    send(sender, ()) -> _ => TURNS[user].fetch_add(1, Relaxed),
                     recv(after(Duration::from_secs(60))) => panic!("task {user} starves"),
                 };
                 receiver.recv_async().await.unwrap();

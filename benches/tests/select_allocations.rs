@@ -16,7 +16,7 @@ fn a_select_with_a_ready_case_allocates_nothing() {
     let ((sender, receiver), (_open, never)) = (bounded(1), bounded::<u8>(1));
     let round = || {
         let selects = pin!(async {
-            select! { recv(never) => {} send(sender, &mut Some(7)) => {} }
+            select! { recv(never) => {} send(sender, 7) -> _ => {} }
             select! { recv(never) => None, recv(receiver) -> value => value.ok(), default => None }
         });
         assert_eq!(selects.poll(&mut Context::from_waker(Waker::noop())), Poll::Ready(Some(7)));

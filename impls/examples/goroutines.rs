@@ -12,13 +12,11 @@ use bisim::task;
 async fn count_under_a_mutex() -> u64 {
     let (counter, group) = (Arc::new(LockedCounter::new()), Arc::new(WaitGroup::new()));
     for _ in 0..10 {
-        // Enter the group before the task starts. Otherwise the wait could end too early.
-        let (counter, working) = (Arc::clone(&counter), group.enter_owned());
-        task::spawn(async move {
+        let counter = Arc::clone(&counter);
+        group.spawn(async move {
             for _ in 0..100 {
                 counter.add(1);
             }
-            drop(working);
         });
     }
     // Without this line, the result could be anything from 0 to 1,000.

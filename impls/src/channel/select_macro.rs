@@ -14,15 +14,19 @@ use crate::sync::budget;
 ///
 /// - `recv(receiver) -> result => ...` takes place when a value comes, or the channel is closed and
 ///   empty. `result` is a `Result<T, Closed>`.
-/// - `send(sender, &mut slot) -> result => ...` takes place when the value in `slot`, an
-///   `Option<T>`, is sent, or the channel is closed. `result` is a `Result<(), Closed>`.
+/// - `send(sender, value) -> result => ...` takes place when `value` is sent, or the channel is
+///   closed. `result` is a `Result<(), Closed>`. A value that is not sent is dropped.
+/// - `send(sender, &mut slot) -> result => ...` sends the value in `slot`, an `Option<T>`, in the
+///   same way. A value that is not sent stays in its slot.
 /// - `default => ...` runs if at some moment no case is ready. The select then never waits.
 ///
-/// `-> result` is an irrefutable pattern, and may be omitted. A value that is not sent stays in its
-/// slot. A case is off if its slot is empty, or if it ends with `, if condition` and that is false.
-/// Only a false condition also keeps its channel from being evaluated. Of several ready cases, each
-/// is equally likely. An arm runs after the select has ended, so it can `await`, `break`, `return`
-/// and use the slots.
+/// `-> result` is an irrefutable pattern. A receive may omit it. A send must not, because its arm
+/// also runs when the last receiver is gone, and a loop that ignored this would never end.
+///
+/// A case is off if its slot is empty, or if it ends with `, if condition` and that is false. Only
+/// a false condition also keeps its channel and its value from being evaluated. Of several ready
+/// cases, each is equally likely. An arm runs after the select has ended, so it can `await`,
+/// `break`, `return` and use the slots.
 ///
 /// ```
 /// use std::time::Duration;
@@ -43,6 +47,13 @@ use crate::sync::budget;
 ///     }
 /// });
 /// assert!(kitchen.try_iter().eq(["soup", "tea"]));
+/// ```
+///
+/// ```compile_fail
+/// # async fn send(sender: bisim::channel::Sender<u8>) {
+/// // This send has no `-> result`.
+/// bisim::select! { send(sender, 7) => {} }
+/// # }
 /// ```
 ///
 /// The cases lie in the task's own future, so the select allocates nothing if one is ready. A
@@ -87,11 +98,21 @@ macro_rules! __select {
             [$($cases)* (RecvCase ends case (&$receiver,) $result $guard $body, receiver)]
             $default $($rest)*)
     };
-    (@arm [$($cases:tt)*] $default:tt [send($sender:expr, $slot:expr $(,)?)] $result:tt $guard:tt
-        $body:expr, $($rest:tt)*) => {
+    (@arm $cases:tt $default:tt [send $ends:tt] [] $($rest:tt)*) => {
+        ::core::compile_error!(
+            "a send also takes place if its channel is closed: write `send(...) -> result`, and \
+             test that result"
+        )
+    };
+    (@arm [$($cases:tt)*] $default:tt [send($sender:expr, &mut $slot:expr $(,)?)] $result:tt
+        $guard:tt $body:expr, $($rest:tt)*) => {
         $crate::__select!(@split
-            [$($cases)* (SendCase ends case (&$sender, &mut *$slot) $result $guard $body, to slot)]
+            [$($cases)* (SendCase ends case (&$sender, &mut $slot) $result $guard $body, to slot)]
             $default $($rest)*)
+    };
+    (@arm $cases:tt $default:tt [send($sender:expr, $value:expr $(,)?)] $($rest:tt)*) => {
+        $crate::__select!(@arm $cases $default
+            [send($sender, &mut ::core::option::Option::Some($value))] $($rest)*)
     };
     (@arm $cases:tt [] [default] [] [] $body:expr, $($rest:tt)*) => {
         $crate::__select!(@split $cases [$body] $($rest)*)
@@ -130,7 +151,8 @@ macro_rules! __select {
     ($($other:tt)*) => {
         ::core::compile_error!(
             "a select needs one or more arms `recv(receiver) -> result => ...` or \
-             `send(sender, &mut slot) -> result => ...`, and at most one arm `default => ...`"
+             `send(sender, value) -> result => ...`, and at most one arm `default => ...`; a \
+             condition follows a comma, as in `recv(receiver), if is_on => ...`"
         )
     };
 }

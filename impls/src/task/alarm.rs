@@ -9,6 +9,7 @@ use crate::scheduler::{Executor, Timer};
 
 /// It has no workers, so its timer thread fires each alarm itself.
 static ALARMS: LazyLock<Executor> = LazyLock::new(|| Executor::new(0));
+const NEVER_SHUT_DOWN: &str = "a static executor is never shut down";
 
 /// A channel on which a timer sends, from [`after`] or [`every`]. It dereferences to its
 /// [`Receiver`], so a task or a thread can receive from it, also in a select.
@@ -24,14 +25,15 @@ struct Running {
     receiver: Receiver<()>,
     /// Keeps the channel open after the timer has ended. A closed channel would always be ready.
     _sender: Sender<()>,
-    timer: Timer<()>,
+    /// `None` if the value was due at once.
+    timer: Option<Timer<()>>,
 }
 
 impl Alarm {
-    /// Creates the channel, and lets `start` schedule a timer that sends on it.
+    /// Creates the channel, and lets `start` schedule a timer that sends on it, if one is needed.
     fn new(start: impl FnOnce(Sender<()>) -> Option<Timer<()>>) -> Self {
         let (sender, receiver) = bounded(1);
-        let timer = start(sender.clone()).expect("a static executor is never shut down");
+        let timer = start(sender.clone());
         Self(Arc::new(Running { receiver, _sender: sender, timer }))
     }
 }
@@ -46,17 +48,25 @@ impl Deref for Alarm {
 
 impl Drop for Running {
     fn drop(&mut self) {
-        self.timer.cancel();
+        self.timer.as_ref().map(Timer::cancel);
     }
 }
 
 /// Returns a channel that delivers one value after `delay`, and then stays silent, as Go's
 /// `time.After` does. Create it before a loop to limit the whole loop, or inside to limit a round.
+/// With a zero delay, the value is there at once.
 ///
 /// # Panics
 /// Panics if the timer thread cannot be spawned.
 pub fn after(delay: Duration) -> Alarm {
-    Alarm::new(|sender| ALARMS.spawn_after(delay, move || _ = sender.try_send(())).ok())
+    Alarm::new(|sender| {
+        let fire = move || _ = sender.try_send(());
+        if delay.is_zero() {
+            fire();
+            return None;
+        }
+        Some(ALARMS.spawn_after(delay, fire).expect(NEVER_SHUT_DOWN))
+    })
 }
 
 /// Returns a channel that delivers a value at each multiple of `period` from now, as Go's
@@ -77,7 +87,10 @@ pub fn after(delay: Duration) -> Alarm {
 /// # Panics
 /// Panics if the timer thread cannot be spawned.
 pub fn every(period: Duration) -> Alarm {
-    Alarm::new(|sender| ALARMS.spawn_every(period, move || _ = sender.try_send(())).ok())
+    Alarm::new(|sender| {
+        let fire = move || _ = sender.try_send(());
+        Some(ALARMS.spawn_every(period, fire).expect(NEVER_SHUT_DOWN))
+    })
 }
 
 /// Returns a future that is ready once `delay` has passed since this call. Dropping it stops its

@@ -9,8 +9,10 @@ mod tests;
 
 use std::future::poll_fn;
 use std::mem;
+use std::sync::Arc;
 use std::task::Poll;
 
+use crate::lock::WaitGroup;
 use crate::scheduler::{Executor, executor::spawn_here_or};
 use crate::sync::{KIND, Kind};
 
@@ -31,6 +33,31 @@ where
     F: Future<Output: Send> + Send + 'static,
 {
     spawn_here_or(future, default_executor)
+}
+
+impl WaitGroup {
+    /// [Spawns](spawn) `future` as a task that counts in this group until it has finished, panicked
+    /// or been cancelled, as Go's `WaitGroup.Go` does.
+    ///
+    /// ```
+    /// use std::sync::Arc;
+    ///
+    /// let group = Arc::new(bisim::lock::WaitGroup::new());
+    /// for number in 0..3 {
+    ///     group.spawn(async move { println!("task {number}") });
+    /// }
+    /// group.wait();
+    /// ```
+    pub fn spawn<F>(self: &Arc<Self>, future: F) -> JoinHandle<F::Output>
+    where
+        F: Future<Output: Send> + Send + 'static,
+    {
+        let working = self.enter_owned();
+        spawn(async move {
+            let _working = working;
+            future.await
+        })
+    }
 }
 
 fn default_executor() -> &'static Executor {

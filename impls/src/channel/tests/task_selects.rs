@@ -19,8 +19,8 @@ fn exactly_one_case_takes_place_even_among_sends() {
         let [first, second] = &mut slots;
         let mut select = task.waiting(Box::pin(async {
             select! {
-                send(one, first) => 1,
-                send(other, second) => 2,
+                send(one, &mut *first) -> _ => 1,
+                send(other, &mut *second) -> _ => 2,
             }
         }));
         let received = Vec::from_iter(from_other.try_iter().chain(from_one.try_iter()));
@@ -40,7 +40,7 @@ fn a_dropped_select_loses_no_value_and_leaves_its_queues() {
         let (task, mut slot) = (Task::new(), Some(7));
         let select = task.waiting(Box::pin(async {
             select! {
-                send(full, &mut slot) => {}
+                send(full, &mut slot) -> _ => {}
                 recv(receiver) => {}
                 recv(receiver) => {}
             }
@@ -51,6 +51,18 @@ fn a_dropped_select_loses_no_value_and_leaves_its_queues() {
         assert_eq!((task.wake_ups(), task.poll(&mut next)), (2, Poll::Ready(Ok(1))));
         assert_eq!((slot, waiting_senders(&full), waiting_receivers(&receiver)), (Some(7), 0, 0));
     }
+}
+
+#[test]
+fn a_send_of_a_value_reports_a_close_and_drops_the_value_that_it_has_not_sent() {
+    let ((full, _open), closed, value) = (rendezvous(), bounded(1).0, Rc::new(()));
+    let result = block_on(async {
+        select! {
+            send(full, Rc::clone(&value)) -> _ => unreachable!(),
+            send(closed, Rc::clone(&value)) -> result => result,
+        }
+    });
+    assert_eq!((result, Rc::strong_count(&value)), (Err(Closed), 1));
 }
 
 #[test]
@@ -85,7 +97,7 @@ fn the_default_runs_only_if_no_case_is_ready() {
         select! {
             default => None,
             recv(receiver) -> value => Some(value),
-            send(sender, &mut None) => unreachable!(),
+            send(sender, &mut None) -> _ => unreachable!(),
         }
     };
     assert_eq!(block_on(select()), None);
@@ -103,7 +115,7 @@ fn an_arm_can_await_and_return_and_a_false_guard_skips_its_channel() {
         loop {
             select! {
                 recv(absent.as_ref().unwrap()), if absent.is_some() => unreachable!(),
-                send(sender, &mut slot) => match *receiver.recv_async().await.unwrap() {
+                send(sender, &mut slot) -> _ => match *receiver.recv_async().await.unwrap() {
                     3 => return 3,
                     value => slot = Some(Rc::new(value + 1)),
                 }
@@ -131,7 +143,7 @@ fn a_select_whose_cases_are_all_off_panics() {
     let (sender, receiver) = bounded::<()>(1);
     block_on(async {
         select! {
-            send(sender, &mut None) => {}
+            send(sender, &mut None) -> _ => {}
             recv(receiver), if false => {}
         }
     });

@@ -34,7 +34,7 @@ fn selects_of_two_cases_follow_the_ready_model() {
     let channel = buffered()
         .send(async |sender, value| {
             let (_open, never) = bounded::<()>(1);
-            select! { recv(never) => false, send(sender, &mut Some(value)) -> it => it.is_ok() }
+            select! { recv(never) => false, send(sender, value) -> it => it.is_ok() }
         })
         .recv(async |receiver| {
             select! { recv(receiver) -> it => it.ok(), recv(receiver) -> it => it.ok() }

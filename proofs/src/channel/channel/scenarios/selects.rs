@@ -161,7 +161,7 @@ fn either_in_task(token: &Token, sender: &Sender<Token>, receiver: &Receiver<Tok
     let mut slot = Some(Arc::clone(token));
     let received = block_on(async {
         select! {
-            send(sender, &mut slot) => false,
+            send(sender, &mut slot) -> _ => false,
             recv(receiver) -> received => received.is_ok(),
         }
     });

@@ -99,7 +99,7 @@ macro_rules! shipped {
                     }
                     Call::SelectSend(polls) => {
                         let mut slot = Some(value);
-                        let future = async { select! { send(self.sender, &mut slot) => {} } };
+                        let future = async { select! { send(self.sender, &mut slot) -> _ => {} } };
                         let has_ended = block_on(polls.of(&mut pin!(future))).is_some();
                         let failure = if has_ended { Outcome::Rejected } else { Outcome::Full };
                         slot.map_or(Outcome::Sent, |value| back(value, failure))
