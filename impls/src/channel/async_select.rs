@@ -69,6 +69,7 @@ impl<'a, R: 'a> AsyncSelect<'a, R> {
     /// # Panics
     /// Panics if there is no case, or all are off: it would wait for ever.
     pub async fn wait(mut self) -> R {
+        budget::admit().await;
         let mut call = None;
         let case = poll_fn(|context| poll(&mut self.cases, &mut call, context.waker())).await;
         self.cases.swap_remove(case).finish()
@@ -95,9 +96,6 @@ pub(super) fn poll(
     waker: &Waker,
 ) -> Poll<usize> {
     assert!(!cases.is_empty(), "all cases of a select are off: add one, or a default");
-    if waiting.is_none() {
-        ready!(budget::spend(waker));
-    }
     loop {
         if let Some(call) = waiting {
             let (number, outcome) = ready!(call.poll(waker));

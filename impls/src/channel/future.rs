@@ -9,7 +9,7 @@ use super::seat::Seat;
 use super::shared::{Received, Shared, Wait};
 use super::waiter::Outcome;
 use super::{Closed, SendError};
-use crate::sync::budget;
+use crate::sync::budget::Admission;
 
 /// The future of [`Sender::send_async`](super::Sender::send_async).
 ///
@@ -34,6 +34,7 @@ pub struct SendFuture<'a, T> {
     value: Option<T>,
     /// The seat that holds the value, while the call waits.
     seat: Option<Arc<Seat<T>>>,
+    admission: Admission,
 }
 
 // The value is never pinned.
@@ -41,7 +42,7 @@ impl<T> Unpin for SendFuture<'_, T> {}
 
 impl<'a, T> SendFuture<'a, T> {
     pub(super) fn new(channel: &'a Shared<T>, value: T) -> Self {
-        Self { channel, value: Some(value), seat: None }
+        Self { channel, value: Some(value), seat: None, admission: Admission::default() }
     }
 
     /// Withdraws the send, and returns its value. Returns `None` if a receiver has taken the value,
@@ -70,9 +71,9 @@ impl<T> Future for SendFuture<'_, T> {
 
     #[inline]
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
+        ready!(self.admission.poll(context.waker()));
         let channel = self.channel;
         if self.seat.is_none() {
-            ready!(budget::spend(context.waker()));
             let value = self.value.take().expect("a finished send must not be polled again");
             self.seat = channel.send_or_join(value, Wait::Future)?;
         }
@@ -124,11 +125,12 @@ pub struct RecvFuture<'a, T> {
     channel: &'a Shared<T>,
     /// The seat, while the call waits.
     seat: Option<Arc<Seat<T>>>,
+    admission: Admission,
 }
 
 impl<'a, T> RecvFuture<'a, T> {
     pub(super) fn new(channel: &'a Shared<T>) -> Self {
-        Self { channel, seat: None }
+        Self { channel, seat: None, admission: Admission::default() }
     }
 }
 
@@ -137,6 +139,7 @@ impl<T> Future for RecvFuture<'_, T> {
 
     #[inline]
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
+        ready!(self.admission.poll(context.waker()));
         poll_recv(self.channel, &mut self.seat, context.waker())
     }
 }
@@ -148,9 +151,6 @@ pub(super) fn poll_recv<T>(
     waiting: &mut Option<Arc<Seat<T>>>,
     waker: &Waker,
 ) -> Poll<Result<T, Closed>> {
-    if waiting.is_none() {
-        ready!(budget::spend(waker));
-    }
     loop {
         let mut notified = None;
         if let Some(seat) = waiting {

@@ -7,7 +7,7 @@ use std::task::{Context, Poll, ready};
 use super::case::{self, Case};
 use super::waiter::Waiter;
 use super::{Closed, Receiver, Sender, async_select, choice};
-use crate::sync::budget;
+use crate::sync::budget::Admission;
 
 /// Waits in a task for the first of several sends and receives that can take place, does exactly
 /// that one, and runs its arm. It works on any runtime.
@@ -228,12 +228,13 @@ impl DerefMut for Element<'_> {
 pub struct Selection {
     has_default: bool,
     call: Option<Arc<Waiter>>,
+    admission: Admission,
 }
 
 impl Selection {
     #[inline]
     pub fn new(has_default: bool) -> Self {
-        Self { has_default, call: None }
+        Self { has_default, call: None, admission: Admission::default() }
     }
 
     /// Polls the select. It is ready when a case has its result, or when the default is due.
@@ -243,13 +244,13 @@ impl Selection {
         cases: [Option<AnyCase<'_>>; N],
         context: &mut Context<'_>,
     ) -> Poll<()> {
+        ready!(self.admission.poll(context.waker()));
         let mut cases = cases.map(|case| Element(case.map(|case| case.0)));
         cases.sort_unstable_by_key(|case| case.0.is_none());
         let cases_on = cases.partition_point(|case| case.0.is_some());
         let cases = &mut cases[..cases_on];
 
         if self.has_default {
-            ready!(budget::spend(context.waker()));
             choice::try_now(cases, cases_on);
             return Poll::Ready(());
         }

@@ -3,18 +3,19 @@
 use std::fmt;
 use std::pin::Pin;
 use std::sync::Arc;
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, ready};
 
 use futures_core::Stream;
 
 use super::Receiver;
 use super::future::poll_recv;
 use super::seat::Seat;
+use crate::sync::budget::Admission;
 
 impl<T> Receiver<T> {
     /// Returns the values as a [`Stream`], which ends when the channel is closed and empty.
     pub fn into_stream(self) -> IntoStream<T> {
-        IntoStream { receiver: self, seat: None }
+        IntoStream { receiver: self, seat: None, admission: Admission::default() }
     }
 }
 
@@ -29,14 +30,18 @@ pub struct IntoStream<T> {
     receiver: Receiver<T>,
     /// The seat, while a receive waits.
     seat: Option<Arc<Seat<T>>>,
+    admission: Admission,
 }
 
 impl<T> Stream for IntoStream<T> {
     type Item = T;
 
     fn poll_next(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<T>> {
-        let Self { receiver, seat } = self.get_mut();
-        poll_recv(&receiver.shared, seat, context.waker()).map(Result::ok)
+        let Self { receiver, seat, admission } = self.get_mut();
+        ready!(admission.poll(context.waker()));
+        let received = ready!(poll_recv(&receiver.shared, seat, context.waker()));
+        *admission = Admission::default();
+        Poll::Ready(received.ok())
     }
 }
 

@@ -193,6 +193,7 @@ impl WaitGroup {
     /// bisim::task::block_on(GROUP.wait_async());
     /// ```
     pub async fn wait_async(&self) {
+        sync::budget::admit().await;
         // Take the channel first, and read the count afterwards. Then a `done` that this read has
         // missed closes the channel.
         let mut closes_at_zero: Option<Receiver<()>> = None;

@@ -1,6 +1,8 @@
 //! The time slice of one poll, so that a task whose calls never wait still lets other tasks run.
 
 use std::cell::Cell;
+use std::future::poll_fn;
+use std::mem;
 use std::task::{Poll, Waker};
 use std::time::Duration;
 
@@ -15,7 +17,7 @@ const MAX_CALLS: u32 = 64;
 /// much sooner never empties a full channel, so each of its senders would keep waiting.
 const SLICE: Duration = Duration::from_micros(250);
 /// The number of calls that yield once the slice is over. A task may try several calls before it
-/// returns to its worker. It may also never return, if it polls them in a loop of its own.
+/// returns to its worker. It may also never return, if it polls new calls in a loop of its own.
 const YIELDS: u32 = 64;
 
 #[derive(Clone, Copy)]
@@ -49,10 +51,31 @@ pub(crate) fn limit<R>(poll: impl FnOnce() -> R) -> R {
     result
 }
 
-/// Counts a call that is about to begin. Wakes `waker` and returns `Pending` if the task must yield
-/// first.
+/// The right of one call to begin. A future holds this, and polls it before anything else.
+///
+/// A call yields at most once. Otherwise it would starve if its task always polled it after a
+/// future that uses up the slice.
+#[derive(Default)]
+pub(crate) struct Admission {
+    is_counted: bool,
+}
+
+impl Admission {
+    /// Counts the call in its first poll. Wakes `waker` and returns `Pending` if it must yield.
+    #[inline]
+    pub(crate) fn poll(&mut self, waker: &Waker) -> Poll<()> {
+        if mem::replace(&mut self.is_counted, true) { Poll::Ready(()) } else { spend(waker) }
+    }
+}
+
+/// Counts a call, and yields if the slice is over.
+pub(crate) fn admit() -> impl Future<Output = ()> {
+    let mut admission = Admission::default();
+    poll_fn(move |context| admission.poll(context.waker()))
+}
+
 #[inline]
-pub(crate) fn spend(waker: &Waker) -> Poll<()> {
+fn spend(waker: &Waker) -> Poll<()> {
     let Some(left) = UNCHECKED.get().checked_sub(1) else { return check(waker) };
     UNCHECKED.set(left);
     Poll::Ready(())

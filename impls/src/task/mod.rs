@@ -54,8 +54,10 @@ impl WaitGroup {
     {
         let working = self.enter_owned();
         spawn(async move {
-            let _working = working;
-            future.await
+            // Name the future first. Then a task that is never polled also drops it first.
+            let output = future.await;
+            drop(working);
+            output
         })
     }
 }

@@ -3,7 +3,7 @@
 use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::pin::Pin;
 use std::sync::Arc;
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, ready};
 use std::{fmt, mem};
 
 use super::Executor;
@@ -11,6 +11,7 @@ use super::cell::{Cell, Join, Joint};
 use super::worker::Worker;
 use crate::scheduler::block_on::block_on;
 use crate::scheduler::task::JoinError;
+use crate::sync::budget::Admission;
 use crate::sync::discard;
 
 impl Executor {
@@ -43,7 +44,7 @@ impl Executor {
         F: Future<Output: Send> + Send + 'static,
     {
         assert!(self.workers() > 0, "a future needs a worker: create the executor with at least 1");
-        JoinHandle(Some(Cell::spawn(&self.pool, future)))
+        JoinHandle::new(Cell::spawn(&self.pool, future))
     }
 }
 
@@ -57,7 +58,7 @@ where
 {
     // SAFETY: the reference ends with this call.
     let pool = unsafe { Worker::of_any_pool() }.map_or_else(|| &default().pool, Worker::pool);
-    JoinHandle(Some(Cell::spawn(pool, future)))
+    JoinHandle::new(Cell::spawn(pool, future))
 }
 
 /// A handle to the output of a task. Another task can await it, and a thread can
@@ -77,16 +78,24 @@ where
 /// assert!(parent.join()?);
 /// # Ok::<(), JoinError>(())
 /// ```
-pub struct JoinHandle<R>(Option<Arc<dyn Join<R>>>);
+pub struct JoinHandle<R> {
+    /// `None` once the handle has returned the outcome.
+    cell: Option<Arc<dyn Join<R>>>,
+    admission: Admission,
+}
 
 // A task's panic is stored as an ordinary outcome, and only the owner of the handle takes that.
 impl<R> UnwindSafe for JoinHandle<R> {}
 impl<R> RefUnwindSafe for JoinHandle<R> {}
 
 impl<R> JoinHandle<R> {
+    fn new(cell: Arc<dyn Join<R>>) -> Self {
+        Self { cell: Some(cell), admission: Admission::default() }
+    }
+
     /// Returns whether the task has finished, panicked or been cancelled. Does not wait for it.
     pub fn is_finished(&self) -> bool {
-        self.0.as_ref().is_none_or(|cell| !matches!(*cell.joint().lock(), Joint::Unfinished(_)))
+        self.cell.as_ref().is_none_or(|cell| !matches!(*cell.joint().lock(), Joint::Unfinished(_)))
     }
 
     /// Blocks this thread until the task has ended, and returns its output.
@@ -105,7 +114,9 @@ impl<R> Future for JoinHandle<R> {
     type Output = Result<R, JoinError>;
 
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
-        let cell = self.0.as_ref().expect("a finished handle must not be polled again");
+        // After a shutdown each new task has ended at once, so a loop of spawns never waits.
+        ready!(self.admission.poll(context.waker()));
+        let cell = self.cell.as_ref().expect("a finished handle must not be polled again");
         // A waker can run any code, so it is cloned and dropped outside the lock.
         let waker = context.waker().clone();
         let mut joint = cell.joint().lock();
@@ -117,14 +128,14 @@ impl<R> Future for JoinHandle<R> {
         drop(joint);
 
         let Joint::Finished(outcome) = before else { return Poll::Pending };
-        self.0 = None;
+        self.cell = None;
         Poll::Ready(outcome)
     }
 }
 
 impl<R> Drop for JoinHandle<R> {
     fn drop(&mut self) {
-        if let Some(cell) = &self.0 {
+        if let Some(cell) = &self.cell {
             // This may be the task's output, whose destructor may panic.
             let before = mem::replace(&mut *cell.joint().lock(), Joint::Detached);
             discard(before);

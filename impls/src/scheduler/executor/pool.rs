@@ -12,7 +12,7 @@ use super::run_queues::RunQueues;
 use super::sleepers::{Host, Sleepers};
 use crate::scheduler::task::{Shutdown, as_runner};
 use crate::scheduler::timers::{Cleanup, Timers};
-use crate::sync::Ordering::Relaxed;
+use crate::sync::Ordering::{AcqRel, Acquire, Relaxed};
 use crate::sync::{AtomicU64, Thread, thread_id};
 
 /// The state that an executor's workers share: the job queues, the sleeping workers and the timers.
@@ -74,16 +74,18 @@ impl Pool {
     /// Records that a future is about to be spawned.
     #[inline]
     pub(super) fn note_future(&self) {
-        if !self.uses_futures() {
-            self.uses_futures.store(true, Relaxed);
+        // Acquire and AcqRel: pair with `shut_down`. If that has missed the flag, the spawn sees
+        // that the executor is closed.
+        if !self.uses_futures.load(Acquire) {
+            self.uses_futures.swap(true, AcqRel);
         }
     }
 
     /// Returns whether a future was ever spawned.
     #[inline]
     pub(super) fn uses_futures(&self) -> bool {
-        // Relaxed: the queue of a job publishes the flag along with that job. An idle worker and a
-        // shutdown read it after a fence, which pairs with that of the job's notification.
+        // Relaxed: the queue of a job publishes the flag along with that job. An idle worker reads
+        // it after a fence, which pairs with that of a run queue's notification.
         self.uses_futures.load(Relaxed)
     }
 
@@ -112,7 +114,8 @@ impl Pool {
         self.due.close();
         self.tasks.injector.close();
         self.sleepers.shut_down(how);
-        if self.uses_futures() {
+        // AcqRel: pairs with `note_future`. Unlike a load, this reads the latest value.
+        if self.uses_futures.fetch_or(false, AcqRel) {
             // The workers drop these futures instead of polling them.
             self.registry.wake_all();
         }

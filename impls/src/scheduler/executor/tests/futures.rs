@@ -5,9 +5,11 @@ use std::panic::resume_unwind;
 use std::sync::atomic::{AtomicU32, Ordering::SeqCst};
 use std::sync::{Arc, mpsc};
 use std::task::Poll;
+use std::time::Duration;
 use std::{mem, thread};
 
 use crate::channel::{bounded, rendezvous};
+use crate::lock::WaitGroup;
 use crate::scheduler::testing::{PanicsWhenDropped, on_drop};
 use crate::scheduler::{Executor, JoinError, Shutdown};
 use crate::sync::watchdog::{until, watched};
@@ -21,10 +23,10 @@ fn chain(tasks: u32) {
             let (to, next) = rendezvous();
             let from = mem::replace(&mut last, next);
             executor.spawn_async(async move {
-                to.send_async(from.recv_async().await.unwrap() + 1).await
+                to.send_async(from.recv_async().await.expect("the value comes") + 1).await
             });
         }
-        first.send(0).unwrap();
+        first.send(0).expect("the chain waits");
         assert_eq!(last.recv(), Ok(tasks));
     }
 }
@@ -120,6 +122,38 @@ fn a_shutdown_drops_tasks_that_wait_yield_or_never_wait() {
         drop(executor);
         assert_eq!(Arc::strong_count(&begun), 1);
         assert!(handles.into_iter().all(|it| matches!(it.join(), Err(JoinError::Cancelled))));
+    });
+}
+
+#[test]
+fn a_shutdown_ends_a_task_that_restarts_its_children() {
+    for uses_group in [false, true] {
+        watched(move || {
+            let (executor, group) = (Arc::new(Executor::new(1)), Arc::new(WaitGroup::new()));
+            let inner = Arc::clone(&executor);
+            let supervisor = executor.spawn_async(async move {
+                inner.shutdown(Shutdown::Drain);
+                loop {
+                    let child = group.spawn(async {});
+                    if uses_group { group.wait_async().await } else { _ = child.await }
+                }
+            });
+            assert!(matches!(supervisor.join(), Err(JoinError::Cancelled)));
+        });
+    }
+}
+
+#[test]
+fn a_task_that_never_begins_is_dropped_before_it_leaves_its_group() {
+    watched(|| {
+        let (executor, group) = (Executor::new(1), Arc::new(WaitGroup::new()));
+        let (seen, (sender, receiver)) = (Arc::clone(&group), mpsc::channel());
+        let held = on_drop(move || sender.send(seen.wait_for(Duration::ZERO)).unwrap());
+        executor.run(|| {
+            group.spawn(async move { drop(held) });
+            executor.shutdown(Shutdown::Cancel);
+        });
+        assert_eq!(receiver.recv(), Ok(false));
     });
 }
 

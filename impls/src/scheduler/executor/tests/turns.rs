@@ -1,6 +1,7 @@
 //! Woken tasks get their turns, beside workers that block and jobs that never end.
 
 use std::future::poll_fn;
+use std::pin::pin;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering::SeqCst};
 use std::sync::{Arc, Barrier, mpsc};
 use std::task::{Context, Poll, Waker};
@@ -55,14 +56,15 @@ fn parked(executor: &Executor) -> (Waker, JoinHandle<()>) {
     let mut sender = Some(sender);
     let handle = executor.spawn_async(poll_fn(move |context| {
         let Some(sender) = sender.take() else { return Poll::Ready(()) };
-        sender.send(context.waker().clone()).unwrap();
+        sender.send(context.waker().clone()).expect("the test waits");
         Poll::Pending
     }));
-    let waker = wakers.recv().unwrap();
+    let waker = wakers.recv().expect("the task begins");
     // Each worker has left its poll when all meet here.
     let barrier = Arc::new(Barrier::new(executor.workers()));
     let meetings = vec![barrier; executor.workers()].into_iter();
-    let meetings = Vec::from_iter(meetings.map(|it| executor.spawn(move || it.wait()).unwrap()));
+    let meetings =
+        Vec::from_iter(meetings.map(|it| executor.spawn(move || it.wait()).expect("it is open")));
     meetings.into_iter().for_each(|meeting| _ = meeting.join());
     (waker, handle)
 }
@@ -92,7 +94,7 @@ fn the_tasks_of_a_blocked_worker_run_on_an_idle_or_a_busy_one() {
             let (outer, (blocks, blocked)) = (Arc::clone(&executor), rendezvous());
             let closure = executor.spawn(move || {
                 // The other worker takes the load, between these two sends.
-                (blocks.send(()).unwrap(), blocks.send(()).unwrap());
+                (0..2).for_each(|_| blocks.send(()).unwrap());
                 let (wakers, mut handles): (Vec<_>, Vec<_>) = [queued, in_slot].into_iter().unzip();
                 wakers.into_iter().for_each(Waker::wake);
                 handles.push(outer.spawn_async(async {}));
@@ -129,16 +131,35 @@ fn a_worker_runs_the_task_that_it_woke_last_before_older_ones() {
 #[test]
 fn a_task_that_polls_futures_itself_is_not_stopped_by_its_time_slice() {
     watched(|| {
-        let task = Executor::new(1).spawn_async(async {
+        let executor = Executor::new(1);
+        let task = executor.spawn_async(async {
             let (sender, receiver) = bounded(1);
             let mut context = Context::from_waker(Waker::noop());
             // Poll until the slice is over, without returning to the worker.
-            while std::pin::pin!(sender.send_async(0)).poll(&mut context).is_ready() {
+            while pin!(sender.send_async(0)).poll(&mut context).is_ready() {
                 receiver.recv().unwrap();
             }
-            block_on(async { (sender.send_async(7).await, receiver.recv_async().await) })
+            while pin!(sender.send_async(7)).poll(&mut context).is_pending() {}
+            block_on(receiver.recv_async())
         });
-        assert_eq!(task.join().unwrap(), (Ok(()), Ok(7)));
+        assert_eq!(task.join().unwrap(), Ok(7));
+    });
+}
+
+#[test]
+fn a_future_that_uses_up_each_time_slice_does_not_starve_its_timeout() {
+    watched(|| {
+        let executor = Executor::new(1);
+        let task = executor.spawn_async(async {
+            let mut work = pin!(async { while closed().recv_async().await.is_err() {} });
+            let mut timeout = pin!(task::sleep(Duration::from_millis(2)));
+            poll_fn(|context| {
+                assert!(work.as_mut().poll(context).is_pending());
+                timeout.as_mut().poll(context)
+            })
+            .await;
+        });
+        task.join().unwrap();
     });
 }
 
