@@ -44,17 +44,17 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::AtomicU64 as Plain;
 
 #[cfg(any(model_loom, model_shuttle))]
-pub use ::bisim::sync::{AtomicStep, Operation};
+pub use ::bisim::sync::{AtomicStep, Operation, Section, TaskStep};
 #[cfg(not(any(model_loom, model_shuttle)))]
-pub use step::{AtomicStep, Operation};
+pub use step::{AtomicStep, Operation, Section, TaskStep};
 
 pub use backend::{
     AtomicPtr, AtomicU32, AtomicU64, Deadline, UnsafeCell, fence, spin_loop, wait, wake_all,
     wake_one, yield_now,
 };
 pub(crate) use backend::{
-    OnceLock, Thread, ThreadId, has_room, local, note, random_below, set_local, thread_id,
-    usual_stack, with_room,
+    OnceLock, Thread, ThreadId, has_room, local, note, note_task, random_below, set_local,
+    thread_id, usual_stack, with_room,
 };
 pub use std::sync::atomic::Ordering;
 pub(crate) use waiting::{retry, spin_then_wait, spin_until, waits};

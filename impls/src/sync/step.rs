@@ -82,3 +82,32 @@ pub struct AtomicStep {
     /// The threads that sleep on the variable, longest sleeper first.
     pub sleepers: Vec<usize>,
 }
+
+/// A step of an executor's tasks. A `task` is the address of its cell, and `found` the value of
+/// that cell's state before the step.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+pub enum TaskStep {
+    Accept { task: usize },
+    Wake { task: usize, found: u32 },
+    Begin { task: usize },
+    Register,
+    Park { is_parked: bool },
+    RunQueue { section: Section, owner: usize, has_slot: bool, queued: usize, is_active: bool },
+    StopWatching,
+    Close,
+    Exit,
+}
+
+/// A critical section of a run queue. Its [`TaskStep`] has the state afterwards.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+pub enum Section {
+    Put,
+    Take,
+    Steal,
+    Rescue,
+    Inspect,
+}

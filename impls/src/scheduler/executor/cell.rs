@@ -13,7 +13,7 @@
 use std::mem::{self, ManuallyDrop};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::pin::Pin;
-use std::ptr::NonNull;
+use std::ptr::{self, NonNull};
 use std::sync::Arc;
 use std::task::{Context, Poll, Wake, Waker};
 
@@ -27,7 +27,7 @@ use crate::lock::Mutex;
 use crate::scheduler::deque::Pointer as _;
 use crate::scheduler::task::JoinError;
 use crate::sync::Ordering::{AcqRel, Acquire, Relaxed, Release};
-use crate::sync::{AtomicU32, UnsafeCell, budget, discard};
+use crate::sync::{AtomicU32, TaskStep, UnsafeCell, budget, discard, note_task};
 
 const PARKED: u32 = 0;
 const WOKEN: u32 = 1;
@@ -120,10 +120,10 @@ impl<F: Future<Output: Send> + Send + 'static> Cell<F> {
         // Acquire: pairs with the Release in `mark_woken`, so the poll sees the cause of each
         // wake-up that has found the task already woken.
         cell.state.swap(RUNNING, Acquire);
+        note_task(TaskStep::Begin { task: this.addr() });
         // SAFETY: this thread holds the one job.
         let has_ended = cell.body.with_mut(|body| cell.run(unsafe { &mut *body }, &waker, worker));
-        // Release: pairs with the Acquire in `mark_woken`, so the next poll sees this one.
-        if !has_ended && cell.state.compare_exchange(RUNNING, PARKED, Release, Relaxed).is_err() {
+        if !has_ended && !cell.park() {
             // SAFETY: the cell was not parked, so no waker has created a job.
             worker.put_woken(unsafe { cell.into_job() }, End::Queue);
         }
@@ -154,6 +154,7 @@ impl<F: Future<Output: Send> + Send + 'static> Cell<F> {
                 body.entry = Some(self.pool.registry.insert(worker.number(), waker.clone()));
                 // Register first. A shutdown that has missed the entry had begun before that.
                 if !sleepers.is_shutting_down() {
+                    note_task(TaskStep::Register);
                     return false;
                 }
                 Err(JoinError::Cancelled)
@@ -184,11 +185,22 @@ impl<F: Future<Output: Send> + Send + 'static> Cell<F> {
         }
     }
 
+    /// Parks the cell after a poll. Returns `false` if it was woken during that poll.
+    #[inline]
+    fn park(&self) -> bool {
+        // Release: pairs with the Acquire in `mark_woken`, so the next poll sees this one.
+        let is_parked = self.state.compare_exchange(RUNNING, PARKED, Release, Relaxed).is_ok();
+        note_task(TaskStep::Park { is_parked });
+        is_parked
+    }
+
     /// Records a wake-up. Returns `true` if the caller must queue a job.
     #[inline]
     fn mark_woken(&self) -> bool {
-        // AcqRel: pairs with both orderings in `act`.
-        self.state.swap(WOKEN, AcqRel) == PARKED
+        // AcqRel: pairs with the Release in `park`, and with the Acquire in `act`.
+        let found = self.state.swap(WOKEN, AcqRel);
+        note_task(TaskStep::Wake { task: ptr::from_ref(self).addr(), found });
+        found == PARKED
     }
 
     /// Queues a job for the cell.

@@ -7,8 +7,8 @@ use super::job::JobRef;
 use super::sleepers::Host;
 use crate::lock::Mutex;
 use crate::scheduler::deque::Deque;
-use crate::sync::AtomicU64;
 use crate::sync::Ordering::Relaxed;
+use crate::sync::{AtomicU64, TaskStep, note_task};
 
 /// The maximum number of extra tasks that a worker moves to its own deque at once.
 const BATCH: usize = 32;
@@ -70,6 +70,7 @@ impl Injector {
         if queue.closed {
             return Err(job);
         }
+        note_task(TaskStep::Accept { task: job.address() });
         queue.jobs.push_back(job);
         self.length.store(queue.jobs.len() as u64, Relaxed);
         Ok(())

@@ -80,6 +80,12 @@ impl JobRef {
         std::ptr::eq(self.0.as_ptr().cast_const(), job.cast())
     }
 
+    /// Returns the address of the job.
+    #[inline]
+    pub(super) fn address(&self) -> usize {
+        self.0.addr().get()
+    }
+
     /// Returns the top-level task that the job belongs to, if the job is a subtask.
     pub(super) fn host(&self) -> Option<Host> {
         // SAFETY: the caller of `new` keeps the job alive until it has run, and only the owner of

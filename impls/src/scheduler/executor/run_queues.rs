@@ -11,7 +11,7 @@ use std::mem;
 use super::job::JobRef;
 use crate::lock::Mutex;
 use crate::sync::Ordering::{Relaxed, SeqCst};
-use crate::sync::{self, AtomicU32, AtomicU64, fence};
+use crate::sync::{self, AtomicU32, AtomicU64, Section, TaskStep, fence, note_task};
 
 /// A worker that takes more tasks during one nap keeps the task in its slot. It would run that task
 /// sooner than a thief could.
@@ -40,6 +40,16 @@ struct RunQueue {
     is_active: bool,
 }
 
+impl RunQueue {
+    /// Reports the end of a critical section to loom and shuttle.
+    #[inline]
+    #[cfg_attr(any(model_loom, model_shuttle), track_caller)]
+    fn note(&self, section: Section, owner: usize) {
+        let (has_slot, queued, is_active) = (self.slot.is_some(), self.queue.len(), self.is_active);
+        note_task(TaskStep::RunQueue { section, owner, has_slot, queued, is_active });
+    }
+}
+
 /// An end of a run queue.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum End {
@@ -66,29 +76,32 @@ impl RunQueues {
             End::Slot => own.slot = Some(job),
             End::Queue => own.queue.push_back(job),
         }
-        self.activate(&mut own)
+        self.activate(&mut own, owner)
     }
 
     #[inline]
-    fn activate(&self, own: &mut RunQueue) -> bool {
+    fn activate(&self, own: &mut RunQueue, owner: usize) -> bool {
         let was_active = mem::replace(&mut own.is_active, true);
         if !was_active {
             // Relaxed: the fence of a notification follows this, and an idle worker has one between
             // its announcement and `needs_watcher`.
             self.active.fetch_add(1, Relaxed);
         }
+        own.note(Section::Put, owner);
         !was_active
     }
 
     /// Takes a job from the run queue of `owner`, from the `preferred` end if that has one.
     #[inline]
     pub(super) fn take(&self, owner: usize, preferred: End) -> Option<JobRef> {
-        let RunQueue { slot, queue, takes, .. } = &mut *self.queues[owner].0.lock();
+        let mut own = self.queues[owner].0.lock();
+        let RunQueue { slot, queue, takes, .. } = &mut *own;
         let job = match preferred {
             End::Slot => slot.take().or_else(|| queue.pop_front()),
             End::Queue => queue.pop_front().or_else(|| slot.take()),
         }?;
         *takes = takes.saturating_add(1);
+        own.note(Section::Take, owner);
         Some(job)
     }
 
@@ -102,26 +115,28 @@ impl RunQueues {
             let oldest = victim.queue.pop_front()?;
             let half = (victim.queue.len() / 2).min(batch - 1);
             let others: Vec<_> = victim.queue.drain(..half).collect();
+            victim.note(Section::Steal, (thief + distance) % count);
             drop(victim);
 
             if !others.is_empty() {
                 let mut own = self.queues[thief].0.lock();
                 own.queue.extend(others);
-                self.activate(&mut own);
+                self.activate(&mut own, thief);
             }
             Some(oldest)
         })
     }
 
-    /// Takes all jobs of `victim`, oldest first. Returns `None` if the victim has taken one itself
+    /// Takes all jobs of `owner`, oldest first. Returns `None` if that worker has taken one itself
     /// since the last check, and so is not blocked.
-    pub(super) fn rescue(&self, victim: usize) -> Option<VecDeque<JobRef>> {
-        let mut victim = self.queues[victim].0.lock();
+    pub(super) fn rescue(&self, owner: usize) -> Option<VecDeque<JobRef>> {
+        let mut victim = self.queues[owner].0.lock();
         if mem::take(&mut victim.takes) > 0 {
             return None;
         }
         let mut jobs = mem::take(&mut victim.queue);
         jobs.extend(victim.slot.take());
+        victim.note(Section::Rescue, owner);
         Some(jobs)
     }
 
@@ -142,6 +157,7 @@ impl RunQueues {
         while self.needs_watcher() && self.watchers.swap(1, Relaxed) == 0 {
             let watched = self.nap_and_steal(thief, batch, &nap);
             self.watchers.swap(0, Relaxed);
+            note_task(TaskStep::StopWatching);
             if !matches!(watched, Watched::Nothing) {
                 return watched;
             }
@@ -168,7 +184,8 @@ impl RunQueues {
     /// Moves the job in the slot of a slow worker to its queue, where a thief can take it.
     /// Deactivates a run queue that is empty and has not been used since the last check.
     fn inspect(&self, owner: usize) {
-        let RunQueue { slot, queue, takes, is_active } = &mut *self.queues[owner].0.lock();
+        let mut inspected = self.queues[owner].0.lock();
+        let RunQueue { slot, queue, takes, is_active } = &mut *inspected;
         let takes = mem::take(takes);
         if takes < FEW_TAKES + 1 {
             queue.extend(slot.take());
@@ -177,6 +194,7 @@ impl RunQueues {
             *is_active = false;
             self.active.fetch_sub(1, Relaxed);
         }
+        inspected.note(Section::Inspect, owner);
     }
 }
 

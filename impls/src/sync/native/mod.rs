@@ -130,6 +130,10 @@ pub fn wake_all(word: &AtomicU32) {
 #[inline]
 pub(crate) fn note(_told: impl FnOnce() -> Note) {}
 
+/// Does nothing in production. Under loom and shuttle, this function reports a step of a task.
+#[inline]
+pub(crate) fn note_task(_step: super::TaskStep) {}
+
 /// Returns whether spin loops use their production limits, which is always `true` in this build.
 #[inline]
 pub(super) fn has_shipped_constants() -> bool {
