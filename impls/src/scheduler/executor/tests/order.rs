@@ -158,3 +158,28 @@ fn a_turn_starts_only_one_old_task_that_spawns_others() {
         assert!(overtakers.windows(2).all(|pair| pair[1] - pair[0] == 127), "{overtakers:?}");
     });
 }
+
+#[test]
+fn new_tasks_that_yield_do_not_starve_a_woken_one() {
+    /// Starts its successor and yields, until the first task of the chain has ended.
+    fn link(started: Arc<AtomicUsize>, first_has_ended: Arc<AtomicUsize>) {
+        if first_has_ended.load(SeqCst) == 0 && started.fetch_add(1, SeqCst) < 10_000 {
+            crate::task::spawn(async move {
+                link(started, first_has_ended);
+                crate::task::yield_now().await;
+            });
+        }
+    }
+    watched(|| {
+        let executor = Executor::new(1);
+        let first = executor.spawn_async(async {
+            let (started, has_ended) = (Arc::default(), Arc::default());
+            link(Arc::clone(&started), Arc::clone(&has_ended));
+            crate::task::yield_now().await;
+            has_ended.store(1, SeqCst);
+            started.load(SeqCst)
+        });
+        let overtakers = first.join().unwrap();
+        assert!(overtakers < 100, "{overtakers} tasks have overtaken it");
+    });
+}

@@ -133,7 +133,8 @@ impl Worker {
     /// Queues a task that this worker has woken. A task that has yielded goes to the `Queue`.
     #[inline]
     pub(in crate::scheduler::executor) fn put_woken(&self, job: JobRef, end: End) {
-        if end == End::Queue {
+        // A streak of other jobs must not restart, or new tasks that yield would starve the rest.
+        if end == End::Queue && matches!(self.turns.streak.get(), Streak::Woken(_)) {
             self.turns.streak.set(Streak::Others(0));
         }
         self.turns.has_woken.set(true);
