@@ -168,6 +168,8 @@ fn schedulers_refuse_unknown_workers() {
         sleep_protocol::Action::Wake { caller: 99, woken: None },
         sleep_protocol::Action::Retire(99),
     ]);
+    use scheduler::async_tasks::{Action as Task, AsyncTasks};
+    disabled::<AsyncTasks>(&[Task::Spawn(99), Task::Begin(99), Task::Steal(0, 99)]);
     disabled::<executor::Executor>(&[
         executor::Action::Begin { worker: 99, task: 0 },
         executor::Action::GiveUp { worker: 0, task: 99 },

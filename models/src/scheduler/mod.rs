@@ -1,5 +1,6 @@
 //! Scheduler models. Their chapters are in `docs/algorithms`; start with `executor.md`.
 
+pub mod async_tasks;
 pub mod executor;
 pub mod fork_join;
 pub mod lease_queue;

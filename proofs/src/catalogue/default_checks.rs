@@ -60,6 +60,8 @@ impl DefaultChecks {
             "semaphore" => &[("permits", 1)],
             // Only a buffer of two values has an order.
             "channel" => &[("threads", 2), ("capacity", 2)],
+            // A second worker would rescue a task that the first starves.
+            "async-tasks" => &[("workers", 1)],
             // The fourth node is a learner.
             "read-index" => &[("nodes", 4), ("max_entries", 1), ("max_stops", 0), ("crashes", 0)],
             // Without spare capacity, a ball passes two full bins.

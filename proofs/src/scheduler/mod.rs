@@ -5,6 +5,7 @@ pub mod work_stealing;
 pub mod sleep_protocol;
 pub mod executor;
 pub mod fork_join;
+mod async_tasks;
 pub(crate) mod timing_wheel;
 pub(crate) mod timers;
 pub mod lease_queue;
@@ -23,6 +24,7 @@ pub(crate) const ENTRIES: &[Entry] = &[
     sleep_protocol::ENTRY,
     executor::ENTRY,
     fork_join::ENTRY,
+    async_tasks::ENTRY,
     timing_wheel::ENTRY,
     timers::ENTRY,
     lease_queue::ENTRY,

@@ -5,6 +5,9 @@
 //! queue is active, one idle worker, the *watcher*, naps instead of sleeping, and steals after each
 //! nap. It deactivates the run queues that have fallen out of use.
 
+#[cfg(all(test, model_loom))]
+mod tests;
+
 use std::collections::VecDeque;
 use std::mem;
 

@@ -84,11 +84,13 @@ impl fmt::Display for Ordered {
 /// implementation uses, in source order. The list may be incomplete if `interrupt` is set.
 pub fn orderings<A: Algorithm>(groups: &[Group<A>], interrupt: &Arc<AtomicBool>) -> Vec<Ordered> {
     probe::take_sites();
-    for scenario in groups.iter().flat_map(|group| &group.scenarios) {
+    for group in groups {
         // Two preemptions are enough for loom to reach each atomic operation in the source.
-        let interrupt = Arc::clone(interrupt);
-        let bounds = Bounds { preemptions: Some(2), interrupt, ..Bounds::default() };
-        explore::<A, A::OnLoom>(scenario, &bounds, None, Unobserved);
+        let preemptions = Some(group.preemptions.unwrap_or(2).min(2));
+        let bounds = Bounds { preemptions, ..group.bounds(interrupt) };
+        for scenario in &group.scenarios {
+            explore::<A, A::OnLoom>(scenario, &bounds, None, Unobserved);
+        }
     }
     probe::take_sites().into_iter().map(Ordered).collect()
 }

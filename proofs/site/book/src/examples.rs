@@ -10,6 +10,7 @@ macro_rules! chapters {
 // The suite's tests `tidy` write this list, with `BLESS=1`.
 chapters! {
     actor_lock "actor-lock.md"
+    async_tasks "async-tasks.md"
     channel "channel.md"
     condvar "condvar.md"
     counter "counter.md"

@@ -87,6 +87,7 @@ fn stateright_checks_every_model_to_its_baseline() {
         check::<bisim_models::raft_elections::RaftElections>,
         check::<rpc::alternating_bit::AlternatingBit>,
         check::<rpc::rpc::Rpc>,
+        check::<scheduler::async_tasks::AsyncTasks>,
         check::<scheduler::executor::Executor>,
         check::<scheduler::fork_join::ForkJoin>,
         check::<scheduler::lease_queue::LeaseQueue>,

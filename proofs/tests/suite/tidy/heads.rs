@@ -69,6 +69,7 @@ const SAMPLED_TARGETS: &[(&str, Property, &str, &str)] = &[
     ("sleep-protocol", THREADS, "sampled", "proofs/src/scheduler/sleep_protocol/scenarios.rs"),
     ("executor", THREADS, "sampled", "proofs/src/scheduler/executor/scenarios.rs"),
     ("fork-join", THREADS, "sampled", "proofs/src/scheduler/fork_join/scenarios/mod.rs"),
+    ("async-tasks", THREADS, "sampled", "proofs/src/scheduler/async_tasks/scenarios.rs"),
     ("timing-wheel", SEQUENCE, "operations", "proofs/src/scheduler/timing_wheel/scenarios.rs"),
     ("timers", THREADS, "sampled", "proofs/src/scheduler/timers/scenarios/mod.rs"),
     ("lease-queue", CLUSTER, "scopes", "proofs/src/scheduler/lease_queue/mapping.rs"),
