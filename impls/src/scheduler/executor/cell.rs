@@ -26,7 +26,7 @@ use super::worker::Worker;
 use crate::lock::Mutex;
 use crate::scheduler::deque::Pointer as _;
 use crate::scheduler::task::JoinError;
-use crate::sync::Ordering::{AcqRel, Acquire, Relaxed, Release};
+use crate::sync::Ordering::{Acquire, Relaxed, Release};
 use crate::sync::{AtomicU32, TaskStep, UnsafeCell, budget, discard, note_task};
 
 const PARKED: u32 = 0;
@@ -188,7 +188,7 @@ impl<F: Future<Output: Send> + Send + 'static> Cell<F> {
     /// Parks the cell after a poll. Returns `false` if it was woken during that poll.
     #[inline]
     fn park(&self) -> bool {
-        // Release: pairs with the Acquire in `mark_woken`, so the next poll sees this one.
+        // Release: pairs with the Acquire in `act`, so the next poll sees this one.
         let is_parked = self.state.compare_exchange(RUNNING, PARKED, Release, Relaxed).is_ok();
         note_task(TaskStep::Park { is_parked });
         is_parked
@@ -197,8 +197,8 @@ impl<F: Future<Output: Send> + Send + 'static> Cell<F> {
     /// Records a wake-up. Returns `true` if the caller must queue a job.
     #[inline]
     fn mark_woken(&self) -> bool {
-        // AcqRel: pairs with the Release in `park`, and with the Acquire in `act`.
-        let found = self.state.swap(WOKEN, AcqRel);
+        // Release: pairs with the Acquire in `act`. As a swap, it also passes on that of `park`.
+        let found = self.state.swap(WOKEN, Release);
         note_task(TaskStep::Wake { task: ptr::from_ref(self).addr(), found });
         found == PARKED
     }
