@@ -112,7 +112,7 @@ impl Select {
 fn call(state: &State, thread: u8) -> Result<Call, Disabled> {
     match state.thread(thread).pc {
         Pc::Selecting(call) => Ok(call),
-        Pc::Done(_) => Err(Disabled("the call has its outcome")),
+        Pc::Done(_) => Err(Disabled("a case of the select has already run")),
         _ => Err(Disabled("the thread does not select")),
     }
 }

@@ -149,7 +149,7 @@ impl Counter {
 
     fn print(&self, state: &State) -> Result<State, Disabled> {
         if state.main != Main::Waited {
-            return Err(Disabled("the main program has not waited, or has printed"));
+            return Err(Disabled("the main program prints only right after its wait"));
         }
         Ok(State { main: Main::Printed(state.value), ..state.clone() })
     }

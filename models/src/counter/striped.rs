@@ -225,7 +225,7 @@ impl Spec for StripedCounter {
 
     fn lanes(&self) -> Vec<String> {
         let threads = (0..self.threads).map(|thread| format!("thread {thread}"));
-        std::iter::once("look".to_owned()).chain(threads).collect()
+        std::iter::once("reader".to_owned()).chain(threads).collect()
     }
 
     fn lane_of(&self, action: &Action) -> Option<usize> {

@@ -55,7 +55,7 @@ impl Executor {
             return Err(Disabled("a dependency of the task has not succeeded"));
         }
         if state.shutdown == Shutdown::Cancel {
-            return Err(Disabled("the executor cancels"));
+            return Err(Disabled("the shutdown cancels the waiting tasks"));
         }
         Self::run(state, worker, task)
     }

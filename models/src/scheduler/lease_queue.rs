@@ -49,7 +49,7 @@ impl LeaseQueue {
                 next.msgs.insert(Message::Claimed { worker, run: Run { task, attempt } });
                 Ok(next)
             }
-            _ => Err(Disabled("the task is not waiting, or has no attempt left")),
+            _ => Err(Disabled("only a waiting task with an attempt left can be claimed")),
         }
     }
 
@@ -82,7 +82,7 @@ impl LeaseQueue {
             return Err(Disabled("no worker has completed this attempt"));
         }
         if state.tasks[usize::from(run.task)].attempts() != run.attempt {
-            return Err(Disabled("the attempt is superseded, or the task has ended"));
+            return Err(Disabled("the attempt no longer holds the claim of the task"));
         }
         Ok(state.completed(run.task))
     }
@@ -93,7 +93,7 @@ impl LeaseQueue {
         }
         match state.tasks[usize::from(run.task)] {
             task if task.attempts() != run.attempt => {
-                Err(Disabled("the attempt is superseded, or the task has ended"))
+                Err(Disabled("the attempt no longer holds the claim of the task"))
             }
             _ if run.attempt == self.max_attempts => Ok(state.with(run.task, Task::Dead)),
             _ => Self::expire(state, run.task),

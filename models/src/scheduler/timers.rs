@@ -104,8 +104,11 @@ impl Timers {
 
     fn expire(state: &State, timer: usize) -> Next {
         let (phase, expiry) = (state.timers[timer].phase, state.timers[timer].expiry());
-        let is_due = phase == Phase::Armed && expiry == state.first_expiry() && expiry <= state.now;
-        let guard = state.thread == Thread::Polling && is_due;
+        if expiry > state.now {
+            return Err(Disabled("the timer's deadline has not come"));
+        }
+        let is_first = phase == Phase::Armed && expiry == state.first_expiry();
+        let guard = state.thread == Thread::Polling && is_first;
         when(state, guard, "the thread does not poll, or the timer is not the first due", |next| {
             next.timers[timer].phase = Phase::Queued;
             next.alarm = 0;

@@ -20,7 +20,7 @@ pub(crate) struct Entry {
     pub(crate) scopes: Option<fn() -> ScopedModel>,
     /// The vocabulary in which the target's counterexamples are printed.
     pub(crate) words: Option<&'static Words>,
-    /// The vocabulary of the code's nodes, for a target whose model has a `rewording`.
+    /// The vocabulary of the code's nodes or threads, for a target whose model has a `rewording`.
     pub(crate) words_of_code: Option<&'static Words>,
     /// Turns a counterexample into sentences, for a target whose steps no vocabulary can describe.
     pub(crate) rewording: Option<fn(&Trace) -> Option<Trace>>,
@@ -29,6 +29,11 @@ pub(crate) struct Entry {
     pub(crate) has_exact_sentences: bool,
     /// Says how the values of the code differ from the model's, for a failure that shows both.
     pub(crate) legend_of_code: Option<&'static str>,
+    /// The names of the code's atomics, in the order of their creation. The last name serves all
+    /// later atomics too, and its `{}` counts them. One that ends in ` mutex` is a mutex's word.
+    pub(crate) atomics: &'static [&'static str],
+    /// Formats a value of the first atomic, if that packs several fields.
+    pub(crate) packed: Option<fn(u32) -> String>,
     /// Says what is wrong at the end of a counterexample, where the last state alone cannot tell.
     pub(crate) fault: Option<fn(&Params, &Trace) -> Option<String>>,
     /// Lists the assumptions of a check of the model with these parameters.
@@ -46,6 +51,8 @@ impl Entry {
             rewording: None,
             has_exact_sentences: false,
             legend_of_code: None,
+            atomics: &[],
+            packed: None,
             fault: None,
             assumptions: None,
         }
@@ -73,6 +80,14 @@ impl Entry {
 
     pub(crate) const fn with_legend_of_code(self, legend: &'static str) -> Self {
         Self { legend_of_code: Some(legend), ..self }
+    }
+
+    pub(crate) const fn with_atomics(self, atomics: &'static [&'static str]) -> Self {
+        Self { atomics, ..self }
+    }
+
+    pub(crate) const fn with_packed(self, packed: fn(u32) -> String) -> Self {
+        Self { packed: Some(packed), ..self }
     }
 
     pub(crate) const fn with_fault(self, fault: fn(&Params, &Trace) -> Option<String>) -> Self {

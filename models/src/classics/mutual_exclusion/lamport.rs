@@ -157,7 +157,7 @@ impl LamportMutex {
 
     fn receive_ack(state: &State, next: Next<'_>, p: usize, q: usize) -> Taken {
         let (Message::Ack, next) = Self::receive(state, next, p, q)? else {
-            return Err(Disabled("the oldest message is no confirmation"));
+            return Err(Disabled("the oldest message is not an acknowledgment"));
         };
         next.ack[p] = state.ack[p].with(q);
         Ok(())
@@ -165,7 +165,7 @@ impl LamportMutex {
 
     fn enter(&self, state: &State, next: Next<'_>, p: usize) -> Taken {
         if state.ack[p] != SmallSet::below(self.processes) {
-            return Err(Disabled("not all have confirmed the request"));
+            return Err(Disabled("not all processes have acknowledged the request"));
         }
         if !(0..self.processes).all(|q| q == p || Self::beats(state, p, q)) {
             return Err(Disabled("another request goes first"));

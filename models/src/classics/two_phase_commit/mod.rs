@@ -59,7 +59,7 @@ impl TwoPhaseCommit {
     /// `RMPrepare(r)`.
     fn rm_prepare(&self, state: &State, r: usize) -> Result<State, Disabled> {
         if state.rm_state.get(r) != RmState::Working {
-            return Err(Disabled("the resource manager is not working"));
+            return Err(Disabled("the resource manager has already prepared or decided"));
         }
         let msgs = Messages { prepared: state.msgs.prepared.with(r), ..state.msgs };
         Ok(State { rm_state: state.rm_state.with(r, RmState::Prepared), msgs, ..*state })
@@ -68,7 +68,7 @@ impl TwoPhaseCommit {
     /// `RMChooseToAbort(r)`.
     fn rm_choose_to_abort(&self, state: &State, r: usize) -> Result<State, Disabled> {
         if state.rm_state.get(r) != RmState::Working {
-            return Err(Disabled("the resource manager is not working"));
+            return Err(Disabled("the resource manager has already prepared or decided"));
         }
         Ok(State { rm_state: state.rm_state.with(r, RmState::Aborted), ..*state })
     }
@@ -205,7 +205,7 @@ impl Spec for TwoPhaseCommit {
     }
 
     fn lanes(&self) -> Vec<String> {
-        let managers = (0..self.managers).map(|r| format!("RM {r}"));
+        let managers = (0..self.managers).map(|r| format!("resource manager {r}"));
         std::iter::once("TM".to_owned()).chain(managers).collect()
     }
 

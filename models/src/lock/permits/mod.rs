@@ -38,7 +38,7 @@ fn admits(state: &State, count: u8) -> bool {
 
 fn take(state: &State, thread: u8, count: u8) -> Next {
     if !admits(state, count) {
-        return Err(Disabled("a thread waits, or too few permits are free"));
+        return Err(Disabled("a request is served at once only if it fits and nobody waits"));
     }
     Ok(State { free: state.free - count, ..with(state, thread, Thread::Holding(count)) })
 }
@@ -139,6 +139,7 @@ impl Spec for Permits {
             (Join { thread, count, timed }, Idle) => join(state, thread, count, timed),
             (Resume { thread }, Granted(count)) => Ok(with(state, thread, Holding(count))),
             (Withdraw { thread }, Waiting { timed: true, .. }) => Ok(withdraw(state, thread)),
+            (Withdraw { .. }, Granted(_)) => Err(Disabled("the thread already has its permits")),
             (Return { thread }, Holding(count)) => Ok(release(state, thread, count)),
             _ => Err(Disabled("this is not the thread's next step")),
         }

@@ -27,7 +27,7 @@ impl RwLock {
     pub(super) fn take_read(&self, state: &State, thread: u8) -> Next {
         let mut next = self.moved(state, thread, &[Pc::Idle, Pc::ReaderTries], Pc::Reading)?;
         if !state.word.lets_readers_in() {
-            return Err(Disabled("a writer holds the lock or waits for it"));
+            return Err(Disabled("no reader enters while a writer holds the lock or waits"));
         }
         next.word.readers += 1;
         next.thread_mut(thread).stale = false;

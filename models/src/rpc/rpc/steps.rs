@@ -137,7 +137,7 @@ impl Rpc {
 
     pub(super) fn crash_server(&self, state: &State) -> Next {
         if state.semantics != Semantics::AtMostOnce {
-            return Err(Disabled("all that the server knows is durable"));
+            return Err(Disabled("this server loses nothing in a crash"));
         }
         self.may_crash(state)?;
         let first = vec![(0, 0); state.first.len()];

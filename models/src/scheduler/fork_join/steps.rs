@@ -155,7 +155,7 @@ impl ForkJoin {
             None => panicked.next().is_none(),
         };
         if !is_right {
-            return Err(Disabled("the call has another outcome"));
+            return Err(Disabled("a call must panic exactly if one of its tasks has"));
         }
         let mut next = state.clone();
         next.stacks[usize::from(thread)].pop();

@@ -59,7 +59,10 @@ impl ReadIndex {
     fn begin_round(&self, state: &State, next: Next<'_>, n: usize) -> Taken {
         let is_sole = self.voters(state, n) == SmallSet::EMPTY.with(n);
         let knows_all = is_sole && state.nodes[n].applied == state.log.len();
-        require(state.nodes[n].is_ready || knows_all, "the node is no ready leader")?;
+        require(
+            state.nodes[n].is_ready || knows_all,
+            "the node may lack entries of earlier leaders",
+        )?;
         let (index, confirmed) = (state.nodes[n].applied, SmallSet::EMPTY.with(n));
         let next = next.of(state);
         next.nodes[n].round = Some(Round { index, clients: state.waiting(), confirmed });

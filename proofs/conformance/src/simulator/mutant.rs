@@ -11,7 +11,9 @@ use crate::annotations;
 use crate::cluster::NodeMutation;
 use crate::evidence::{BugOptions, Evidence, Fate, Mutant, Seeded, stale};
 use crate::panics::guarded;
-use crate::report::{Replayed, RunKind, Trace, TraceError, TraceFile};
+use crate::report::{
+    NodeEffect, NodeEvent, NodeInput, Replayed, RunKind, Trace, TraceError, TraceFile,
+};
 
 /// The simulation that must kill each mutant: 2,000 seeds on clusters of the default size.
 const SEEDS: Simulation = Simulation::of(0, 2_000, Simulation::NODES);
@@ -63,6 +65,8 @@ impl<S: Simulated> Broken<S> {
         let mut events = run(second)?.0.shown;
         // Later wrong steps did not cause this failure.
         events.iter_mut().skip(wrong + 1).for_each(|(_, event)| event.correct = None);
+        let involved = [events.get(wrong)?.0, last];
+        events.retain(|(node, event)| is_relevant(event, involved.contains(node)));
 
         let lanes = (0..hosts.len()).map(|node| format!("node {node}")).collect();
         let start = json!({ "seed": failed.seed, "settings": failed.subject });
@@ -70,6 +74,17 @@ impl<S: Simulated> Broken<S> {
         annotations::attach(&mut trace, &|| (RunKind::Nodes, Vec::new()));
         annotations::append(&mut trace, events);
         Some(trace)
+    }
+}
+
+/// Returns whether an excerpt needs `event`. Of a node that is not involved in the failure, it only
+/// needs a timer that changes the node silently, as the expiry of a lease does.
+fn is_relevant(event: &NodeEvent, is_involved: bool) -> bool {
+    let sends = event.result.effects.iter().any(|it| matches!(it, NodeEffect::Send { .. }));
+    match event.input {
+        _ if event.correct.is_some() => true,
+        NodeInput::Fired(_) if !sends => event.before.node != event.result.node,
+        _ => is_involved,
     }
 }
 

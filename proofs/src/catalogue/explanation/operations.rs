@@ -3,7 +3,8 @@
 use serde::Deserialize as _;
 use serde_json::Value;
 
-use crate::report::{TraceStep, brief};
+use super::worded;
+use crate::report::{Annotation, TraceStep, brief};
 use crate::shared::sentences::{listed, stays_awake, timeout};
 use crate::threads::{ChannelStep, Operation};
 
@@ -18,16 +19,42 @@ pub(super) fn of_call(step: &TraceStep) -> Option<String> {
     }
 }
 
-/// Returns the predicate that describes a step on `object`. `lanes` names the threads.
-pub(super) fn of_step(step: &TraceStep, object: Option<&str>, lanes: &[String]) -> String {
-    match (Operation::deserialize(&step.action), ChannelStep::deserialize(&step.action), object) {
+/// Returns the predicate that describes a step of the named target. `lanes` names the threads.
+pub(super) fn of_step(target: &str, step: &TraceStep, at: &Annotation, lanes: &[String]) -> String {
+    let object = at.object.as_deref();
+    let word = object.and_then(|it| it.strip_prefix("word ")?.parse().ok());
+    match (Operation::deserialize(&step.action), ChannelStep::deserialize(&step.action), word) {
         (Ok(Operation::Wake { woken }), _, _) if woken == step.lane => "wakes up spuriously".into(),
-        (Ok(operation), _, Some(word)) if word != "channel" => atomic(operation, word, lanes),
+        (Ok(operation), _, Some(word)) => atomic(operation, &Atomic::new(target, word, at), lanes),
         // The timers have a step `Close` too, which has no object.
-        (_, Ok(ChannelStep::Close), None) | (_, Err(_), _) => {
-            format!("reports {}", plain(&step.action))
+        (_, Ok(section), _) if section != ChannelStep::Close || object.is_some() => {
+            critical_section(section)
         }
-        (_, Ok(section), _) => critical_section(section),
+        _ => format!("reports {}", plain(&step.action)),
+    }
+}
+
+/// An atomic, with the words for it and for its values.
+struct Atomic {
+    name: String,
+    show: fn(u32) -> String,
+}
+
+impl Atomic {
+    /// Names the atomic with the index `word` in the named target.
+    fn new(target: &str, word: usize, at: &Annotation) -> Self {
+        let entry = worded(target);
+        let names = entry.map(|entry| entry.atomics).unwrap_or_default();
+        let is_mutex = at.location.is_some_and(|it| it.file().ends_with("raw_mutex.rs"));
+        let name = match (names.get(word).or(names.last()), is_mutex) {
+            (Some(name), _) => {
+                name.replace("{}", &(word + 1).saturating_sub(names.len()).to_string())
+            }
+            (None, true) => "an inner mutex".to_owned(),
+            (None, false) => format!("word {word}"),
+        };
+        let packed = entry.and_then(|entry| entry.packed).filter(|_| word == 0);
+        Self { name, show: packed.unwrap_or(number) }
     }
 }
 
@@ -51,8 +78,17 @@ fn plain(value: &Value) -> String {
     }
 }
 
-fn atomic(operation: Operation, word: &str, lanes: &[String]) -> String {
+fn atomic(operation: Operation, atomic: &Atomic, lanes: &[String]) -> String {
+    let Atomic { name: word, show: number } = atomic;
+    let is_mutex = word.ends_with(" mutex");
     match operation {
+        Operation::CompareExchange { old: 0, expected: 0, .. }
+        | Operation::Swap { old: 0, new: 1.. }
+            if is_mutex =>
+        {
+            format!("locks {word}")
+        }
+        Operation::Swap { old: 1.., new: 0 } if is_mutex => format!("unlocks {word}"),
         Operation::Load { value } | Operation::Look { value, .. } => {
             format!("reads {} from {word}", number(value))
         }
@@ -63,7 +99,7 @@ fn atomic(operation: Operation, word: &str, lanes: &[String]) -> String {
         Operation::Swap { old, new } | Operation::CompareExchange { old, new, .. }
             if old == new =>
         {
-            format!("leaves {word} at {}", number(old))
+            format!("reads {} from {word}, and leaves it unchanged", number(old))
         }
         Operation::Swap { old, new } | Operation::CompareExchange { old, new, .. } => {
             format!("changes {word} from {} to {}", number(old), number(new))

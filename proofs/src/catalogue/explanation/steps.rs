@@ -13,8 +13,8 @@ pub(crate) struct Steps {
     /// The sentence of each step. A step without one keeps its raw action.
     pub(crate) sentences: Vec<String>,
     /// The index of the step that the correct code would not have taken, and a clause that says
-    /// what it does instead.
-    pub(crate) wrong: Option<(usize, String)>,
+    /// what it does instead, if the run tells that.
+    pub(crate) wrong: Option<(usize, Option<String>)>,
     /// The sentences of the model's steps that the code lacks at the end.
     pub(crate) missing: Option<String>,
 }
@@ -60,13 +60,17 @@ impl Steps {
             Some(RunKind::Operations) => declared.next(),
             _ => declared.next_back(),
         };
-        let wrong = wrong.or(declared.map(|(index, instead)| (index, instead.to_owned())));
-        let last = || Some((trace.len().checked_sub(1)?, rejection(reason.cause(), kind?)?));
+        let wrong = wrong.or(declared.map(|(index, instead)| (index, Some(instead.to_owned()))));
+        let instead = rejection(reason.cause());
+        let is_rejected = instead.is_some()
+            || matches!(reason.cause(), Reason::Differs { .. })
+            || matches!(kind, Some(RunKind::Operations));
+        let last = trace.len().checked_sub(1).filter(|_| is_rejected && kind.is_some());
         let missing = match reason.cause() {
             Reason::Missing(steps) => Some(sentences(target, steps)),
             _ => None,
         };
-        Self { start, sentences: worded, wrong: wrong.or_else(last), missing }
+        Self { start, sentences: worded, wrong: wrong.or(last.map(|it| (it, instead))), missing }
     }
 }
 
@@ -74,42 +78,61 @@ impl Steps {
 type Both = (String, Option<String>);
 
 fn of_nodes(target: &str, trace: &Trace, steps: &[Annotation]) -> (String, Vec<Both>) {
-    let mut narrator = Narrator::new(words_of_code(target), trace);
+    let narrator = Narrator::new(words_of_code(target), trace);
     let start = narrator.start(trace);
     let all = trace.stem.iter().chain(&trace.cycle).enumerate();
     let both =
-        all.map(|(at, step)| narrator.next(step, steps.get(at).and_then(|it| it.event.as_ref())));
-    (start, both.collect())
+        all.map(|(at, step)| narrator.step(step, steps.get(at).and_then(|it| it.event.as_ref())));
+    let mut both = Vec::from_iter(both);
+    for noun in ["request ", "lease "] {
+        let all = both.iter_mut().flat_map(|(wrong, correct)| [Some(wrong), correct.as_mut()]);
+        renumber(noun, &mut Vec::from_iter(all.flatten()));
+    }
+    (start, both)
+}
+
+/// Numbers the ids that follow `noun` in `sentences` by their first appearance, unless they are
+/// that small already.
+fn renumber(noun: &str, sentences: &mut [&mut String]) {
+    let mut ids = Vec::new();
+    let mut position = |id: u64| {
+        let known = ids.iter().position(|it| *it == id);
+        ids.extend(known.is_none().then_some(id));
+        known.map_or(ids.len(), |index| index + 1)
+    };
+    let numbered = sentences.iter().map(|sentence| {
+        let parts = sentence.split_inclusive(noun).map(|part| {
+            let rest = part.trim_start_matches(|letter: char| letter.is_ascii_digit());
+            let id = part[..part.len() - rest.len()].parse();
+            id.map_or_else(|_| part.to_owned(), |id| format!("{}{rest}", position(id)))
+        });
+        parts.collect::<String>()
+    });
+    let numbered = Vec::from_iter(numbered);
+    if ids.iter().any(|&id| id > ids.len() as u64) {
+        sentences.iter_mut().zip(numbered).for_each(|(sentence, new)| **sentence = new);
+    }
 }
 
 /// Returns the last event that a seeded bug has changed, with the correct reaction. It prefers one
 /// whose sentence shows the change.
-fn wrong_event(steps: &[Annotation], both: &[Both]) -> Option<(usize, String)> {
+fn wrong_event(steps: &[Annotation], both: &[Both]) -> Option<(usize, Option<String>)> {
     let shown = both.iter().enumerate().rev().find_map(|(index, (wrong, correct))| {
         let correct = correct.as_ref().filter(|correct| *correct != wrong)?;
-        Some((index, format!("the whole correct step is \"{correct}\"")))
+        Some((index, Some(format!("the whole correct step is \"{correct}\""))))
     });
     let is_changed = |step: &Annotation| step.event.as_ref().is_some_and(|it| it.correct.is_some());
-    shown.or_else(|| {
-        Some((
-            steps.iter().rposition(is_changed)?,
-            "the correct node ends in another state".to_owned(),
-        ))
-    })
+    shown.or_else(|| Some((steps.iter().rposition(is_changed)?, None)))
 }
 
 /// Says what the model does instead of the last step, if `cause` is about that step.
-fn rejection(cause: &Reason, kind: &RunKind) -> Option<String> {
+fn rejection(cause: &Reason) -> Option<String> {
     Some(match cause {
         Reason::Refused { guard, .. } | Reason::NotEnabled { guard: Some(guard), .. } => {
             format!("the correct model refuses it, because {guard}")
         }
         Reason::NotEnabled { .. } => "the correct model refuses it".to_owned(),
-        Reason::Diverged { how, .. } => rejection(how, kind).unwrap_or_else(|| difference::of(how)),
-        Reason::Differs { .. } => "the correct model ends in another state".to_owned(),
-        _ if matches!(kind, RunKind::Operations) => {
-            "the correct code has another result".to_owned()
-        }
+        Reason::Diverged { how, .. } => rejection(how).unwrap_or_else(|| difference::of(how)),
         _ => return None,
     })
 }

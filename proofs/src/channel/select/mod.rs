@@ -15,7 +15,8 @@ use crate::threads::Threads;
 pub use mapping::{Call, SelectMapping, SelectStep, Selecting};
 pub use scenarios::{Capacities, Handles, StdHandles, Users};
 
-pub(crate) const ENTRY: Entry = Entry::new(target).with_rewording(words::reword);
+pub(crate) const ENTRY: Entry =
+    Entry::new(target).with_rewording(words::reword).with_words_of_code(&words::CODE);
 
 /// Returns the target: its model, its conformance checks and its seeded bugs.
 pub fn target() -> Target {

@@ -4,6 +4,10 @@ use bisim_models::channel::select::{Action, Case, Cases, Outcome, Patience, Pc, 
 
 use crate::report::Trace;
 use crate::shared::sentences::{self, each, fault_first, listed, named, news, timeout};
+use crate::shared::words::Words;
+
+/// The calls and steps of the code whose own names say too little.
+pub(super) const CODE: Words = Words { values: &[("Begin Select", "calls Select")], ..Words::NONE };
 
 pub(super) fn reword(trace: &Trace) -> Option<Trace> {
     sentences::reword(trace, describe, sentence)

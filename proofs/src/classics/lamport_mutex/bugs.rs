@@ -37,7 +37,7 @@ fn not_fifo() -> Bug {
         let (p, q) = (usize::from(p), usize::from(q));
         let channel = &state.network[q][p];
         let Some(place) = channel.iter().position(|message| *message == Message::Ack) else {
-            return Some(Err(Disabled("there is no confirmation")));
+            return Some(Err(Disabled("there is no acknowledgment")));
         };
         let rest = channel.iter().enumerate().filter(|(at, _)| *at != place);
         let rest: Sequence<_, 4> = rest.map(|(_, message)| *message).collect();

@@ -27,8 +27,7 @@ fn sentence(before: &State, action: Action, after: &State) -> Option<String> {
         }
         Action::Enter { p } => {
             let others = before.ack.get(usize::from(p))?.without(p.into());
-            let others =
-                if others.is_empty() { "nobody".to_owned() } else { named("peer", others.iter()) };
+            let others = named("process", others.iter()).replace("processs", "processes");
             format!("process {p} enters the critical section, with an acknowledgment from {others}")
         }
         Action::Exit { p } => {

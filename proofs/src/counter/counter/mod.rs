@@ -14,7 +14,8 @@ use crate::threads::Threads;
 
 pub use scenarios::{Call, CounterAlgorithm, Counts, Judged, Kind, Makes, Shipped};
 
-pub(crate) const ENTRY: Entry = Entry::new(target).with_rewording(words::reword);
+pub(crate) const ENTRY: Entry =
+    Entry::new(target).with_rewording(words::reword).with_atomics(&["the count"]);
 
 /// Returns the target: its model, its conformance checks and its seeded bugs.
 pub fn target() -> Target {

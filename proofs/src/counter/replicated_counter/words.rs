@@ -4,7 +4,7 @@ use bisim_models::counter::replicated_counter::{Action, State};
 
 use crate::report::{Trace, counted};
 use crate::shared::sentences::{self, each, named};
-use crate::shared::words::{Words, store};
+use crate::shared::words::{Code, Words, store};
 
 pub(super) fn reword(trace: &Trace) -> Option<Trace> {
     sentences::reword(trace, describe, sentence)
@@ -62,7 +62,14 @@ fn sentence(before: &State, action: Action, after: &State) -> Option<String> {
     })
 }
 
-/// The events of the code. Its clients and the store word their messages as the store does.
+const NAMES: store::Names = &[
+    ("put counter", "write the new count if the counter is unchanged"),
+    ("read counter", "read the count"),
+    ("found counter/", ""),
+    ("found counter", "the count {value}"),
+];
+
+/// The events of the code.
 pub(super) const CODE: Words = Words {
     noun: "client",
     values: &[
@@ -73,6 +80,6 @@ pub(super) const CODE: Words = Words {
         ("Client.adding=none", "ends its add"),
         ("Client.seen.value", "now takes the count for {}"),
     ],
-    code: store::CODE,
+    code: Code { special: |value| store::message(value, NAMES), ..store::CODE },
     ..Words::NONE
 };

@@ -15,8 +15,10 @@ use crate::threads::Threads;
 pub use mapping::{Call, StripedAlgorithm, StripedMapping};
 pub use scenarios::{PowersOfTwo, Stripes};
 
-pub(crate) const ENTRY: Entry =
-    Entry::new(target).with_rewording(words::reword).with_exact_sentences();
+pub(crate) const ENTRY: Entry = Entry::new(target)
+    .with_rewording(words::reword)
+    .with_atomics(&["stripe {}"])
+    .with_exact_sentences();
 
 /// Returns the target: its model, its conformance checks and its seeded bugs.
 pub fn target() -> Target {

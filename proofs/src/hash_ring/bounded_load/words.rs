@@ -4,7 +4,7 @@ use bisim_models::common::{Params, SmallSet, Spec};
 use bisim_models::hash_ring::bounded_load::{Action, BoundedLoad, State, load};
 
 use crate::report::{Trace, counted};
-use crate::shared::sentences::{self, last_step, named, news};
+use crate::shared::sentences::{self, each, last_step, named, news};
 
 pub(super) fn reword(trace: &Trace) -> Option<Trace> {
     sentences::reword(trace, describe, sentence)
@@ -29,11 +29,8 @@ pub(super) fn fault(params: &Params, trace: &Trace) -> Option<String> {
 }
 
 fn describe(state: &State) -> String {
-    let (bins, points) = (named("bin", state.bins.iter()), named("position", &state.bin_slots));
-    format!(
-        "the ring has {bins}{}; in order, all bins, present or not, hash to {points}",
-        placement(state)
-    )
+    let points = each("bin", &state.bin_slots, |slot| format!("hashes to position {slot}"));
+    format!("the ring has {}{}; {points}", named("bin", state.bins.iter()), placement(state))
 }
 
 fn placement(state: &State) -> String {

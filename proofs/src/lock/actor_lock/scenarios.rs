@@ -51,7 +51,7 @@ impl Algorithm for ActorLockAlgorithm {
 
     fn lanes(scenario: &Scenario<Call>) -> Vec<String> {
         let threads = (0..scenario.threads()).map(|thread| format!("thread {thread}"));
-        threads.chain(["owner".to_owned()]).collect()
+        threads.chain(["the actor".to_owned()]).collect()
     }
 
     /// Bounds the preemptions, because two clients and the actor have millions of interleavings. A

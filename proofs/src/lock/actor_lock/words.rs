@@ -4,6 +4,11 @@ use bisim_models::lock::actor_lock::{Action, Client, Request, State};
 
 use crate::report::Trace;
 use crate::shared::sentences::{self, each, named, news};
+use crate::shared::words::Words;
+
+/// The calls and steps of the code whose own names say too little.
+pub(super) const CODE: Words =
+    Words { values: &[("Begin request", "calls {request} for client {client}")], ..Words::NONE };
 
 pub(super) fn reword(trace: &Trace) -> Option<Trace> {
     sentences::reword(trace, describe, sentence)

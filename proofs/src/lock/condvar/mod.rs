@@ -14,7 +14,13 @@ use crate::threads::{ShippedConstants, Threads};
 
 use mapping::CondvarAlgorithm;
 
-pub(crate) const ENTRY: Entry = Entry::new(target).with_rewording(words::reword);
+pub(crate) const ENTRY: Entry = Entry::new(target).with_rewording(words::reword).with_atomics(&[
+    "the tokens",
+    "the mutex",
+    "the count of waiters",
+    "the queue's mutex",
+    "signal {}",
+]);
 
 /// Returns the target: its model, its conformance checks and its seeded bugs.
 fn target() -> Target {

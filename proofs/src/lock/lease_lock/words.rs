@@ -4,7 +4,7 @@ use bisim_models::lock::lease_lock::{Action, State};
 
 use crate::report::Trace;
 use crate::shared::sentences::{self, named};
-use crate::shared::words::{Words, store};
+use crate::shared::words::{Code, Words, store};
 
 pub(super) fn reword(trace: &Trace) -> Option<Trace> {
     sentences::reword(trace, describe, sentence)
@@ -51,9 +51,21 @@ fn sentence(before: &State, action: Action, after: &State) -> Option<String> {
     })
 }
 
-/// The events of the code. Its clients and the store word their messages as the store does.
+const NAMES: store::Names = &[
+    ("put fence", "write under the lock"),
+    ("put lock/", "join the queue unless it is in it, and read the oldest key"),
+    ("read lock/", "read the oldest key"),
+    ("found lock/inner", "an unrelated key"),
+    ("found lock/", "the key of lease {lease}"),
+];
+
+/// The events of the code.
 pub(super) const CODE: Words = Words {
     noun: "client",
+    legend: Some(
+        "with each renewal, a client starts lease timer A or B, and the store's response stops the \
+         other one",
+    ),
     values: &[
         ("Acquire", "acquire the lock with lease {lease}"),
         ("Write", "write under the lock"),
@@ -63,6 +75,7 @@ pub(super) const CODE: Words = Words {
         ("Refused", "a refusal with the error {}"),
         ("Lost", "the news that the lease is lost"),
         ("Released", "the news that the lock is released"),
+        ("Server", "lets lease {} expire"),
     ],
     fields: &[
         ("Client.phase=Idle", "becomes idle"),
@@ -70,6 +83,6 @@ pub(super) const CODE: Words = Words {
         ("Client.phase=Holding", "now holds the lock"),
         ("Client.phase=Leaving", "starts to give up its lease"),
     ],
-    code: store::CODE,
+    code: Code { special: |value| store::message(value, NAMES), ..store::CODE },
     ..Words::NONE
 };

@@ -19,6 +19,7 @@ pub use scenarios::rounds;
 pub(crate) const ENTRY: Entry = Entry::new(target)
     .with_theorem(theorem::theorem)
     .with_rewording(words::reword)
+    .with_atomics(&["the lock's word"])
     .with_exact_sentences();
 
 /// Returns the target: its model, its conformance checks and its seeded bugs.

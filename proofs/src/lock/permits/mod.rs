@@ -14,7 +14,12 @@ use crate::threads::{ShippedConstants, Threads};
 
 use mapping::PermitsAlgorithm;
 
-pub(crate) const ENTRY: Entry = Entry::new(target).with_rewording(words::reword);
+pub(crate) const ENTRY: Entry = Entry::new(target).with_rewording(words::reword).with_atomics(&[
+    "the inner mutex",
+    "the count of free permits",
+    "the ticket count",
+    "eventcount {}",
+]);
 
 fn target() -> Target {
     Target {

@@ -59,7 +59,7 @@ const STATE: usize = 0;
 const READERS_EVENTS: usize = 1;
 
 /// Unpacks the bits of the lock's state into the model's `Word`.
-fn word_of(state: u32) -> Word {
+pub(super) fn word_of(state: u32) -> Word {
     let small = |count: u32| u8::try_from(count).unwrap_or(u8::MAX);
     Word {
         readers: small(state & READERS),

@@ -18,6 +18,8 @@ pub use mapping::{Call, RwLockAlgorithm, RwLockMapping};
 pub(crate) const ENTRY: Entry = Entry::new(target)
     .with_theorem(theorem::theorem)
     .with_rewording(words::reword)
+    .with_atomics(&["the state", "the readers' eventcount", "the writers' eventcount"])
+    .with_packed(words::packed)
     .with_exact_sentences();
 
 /// Returns the target: its model, its conformance checks and its seeded bugs.

@@ -39,6 +39,17 @@ fn lock(state: &State) -> String {
     }
 }
 
+/// Describes a value of the code's state.
+pub(super) fn packed(state: u32) -> String {
+    let word = super::mapping::word_of(state);
+    let parts = [
+        Some(if word.writer { "a writer".into() } else { counted(word.readers.into(), "reader") }),
+        (word.writers_wait > 0).then(|| counted(word.writers_wait.into(), "waiting writer")),
+        word.readers_wait.then(|| "waiting readers".into()),
+    ];
+    format!("[{}]", Vec::from_iter(parts.into_iter().flatten()).join(", "))
+}
+
 fn fault(state: &State) -> Option<String> {
     if let Some((writer, reader)) = state.at(Pc::Writing).zip(state.at(Pc::Reading)).next() {
         return Some(format!("thread {writer} writes while thread {reader} reads"));

@@ -16,6 +16,7 @@ use crate::evidence::Target;
 use crate::refinement::Edges;
 use crate::shared::consensus::snapshots::Compacting;
 use crate::shared::entry::Entry;
+use crate::shared::words::Words;
 use crate::simulation::shipped;
 
 pub use mapping::{FaultyMultiPaxos, MultiPaxosNodes, SlotRefinesPaxos};
@@ -24,7 +25,8 @@ pub use scenarios::prepared::leader_changes;
 
 pub(crate) const ENTRY: Entry = Entry::new(target)
     .with_theorem(theorem::theorem)
-    .with_words(&words::WORDS)
+    .with_words(&Words { noun: "acceptor", ..words::WORDS })
+    .with_words_of_code(&words::WORDS)
     .with_scopes::<MultiPaxos>();
 
 /// Returns the target `multi-paxos`: its model, checks and seeded bugs.

@@ -14,14 +14,17 @@ use crate::cluster::Schedules;
 use crate::evidence::Target;
 use crate::refinement::Edges;
 use crate::shared::entry::Entry;
+use crate::shared::words::Words;
 
 pub use mapping::{Implementation, PaxosRefinesVoting};
 pub use scenarios::{
     Faulty, PaxosCluster, PaxosScope, PaxosState, Proposal, Published, REFINED, SMALL, chosen,
 };
 
-pub(crate) const ENTRY: Entry =
-    Entry::new(target).with_theorem(theorem::theorem).with_words(&words::WORDS);
+pub(crate) const ENTRY: Entry = Entry::new(target)
+    .with_theorem(theorem::theorem)
+    .with_words(&Words { noun: "acceptor", ..words::WORDS })
+    .with_words_of_code(&words::WORDS);
 
 /// Returns the target `paxos`: its model, checks and seeded bugs.
 pub fn target() -> Target {

@@ -14,8 +14,10 @@ use crate::threads::Threads;
 use mapping::ForkJoinAlgorithm;
 pub use scenarios::on_real_threads;
 
-pub(crate) const ENTRY: Entry =
-    Entry::new(target).with_rewording(words::reword).with_exact_sentences();
+pub(crate) const ENTRY: Entry = Entry::new(target)
+    .with_rewording(words::reword)
+    .with_words_of_code(&words::CODE)
+    .with_exact_sentences();
 
 /// Returns the target: its model, its conformance checks and its seeded bugs.
 pub fn target() -> Target {

@@ -4,6 +4,18 @@ use bisim_models::scheduler::fork_join::{Action, Frame, Kind, State, Status};
 
 use crate::report::Trace;
 use crate::shared::sentences::{self, each, named};
+use crate::shared::words::Words;
+
+/// The calls and steps of the code whose own names say too little.
+pub(super) const CODE: Words = Words {
+    values: &[
+        ("Begin =Script", "starts its program"),
+        ("Calls", "calls {}"),
+        ("Begins", "starts task {task}"),
+        ("Ends panics=false", "finishes its task"),
+    ],
+    ..Words::NONE
+};
 
 pub(super) fn reword(trace: &Trace) -> Option<Trace> {
     sentences::reword(trace, describe, sentence)

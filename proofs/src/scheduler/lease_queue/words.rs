@@ -4,7 +4,7 @@ use bisim_models::scheduler::lease_queue::{Action, Run, State, Task};
 
 use crate::report::{Trace, counted};
 use crate::shared::sentences;
-use crate::shared::words::{Words, store};
+use crate::shared::words::{Code, Words, store};
 
 pub(super) fn reword(trace: &Trace) -> Option<Trace> {
     sentences::reword(trace, describe, sentence)
@@ -57,7 +57,26 @@ fn sentence(before: &State, action: Action, after: &State) -> Option<String> {
     Some(changed.fold(event, |text, (_, new)| format!("{text}; now {new}")))
 }
 
-/// The events of the code. Its clients and the store word their messages as the store does.
+const NAMES: store::Names = &[
+    ("put queue/result/", "complete task {}"),
+    ("put queue/dead/", "dead-letter task {}"),
+    ("put queue/claim/", "claim task {}"),
+    ("delete queue/claim/", "release task {}"),
+    ("if queue/claim/", "undo the claim of task {} if it is the sender's"),
+    ("put queue/unseen/", "undo the claim of task {}"),
+    ("put queue/task/", "submit task {}"),
+    ("read queue/claim/*", "list the tasks and claims"),
+    ("read queue/task/", "read task {} and its claim"),
+    ("put queue/.batch/tickets", "draw a ticket for the shared list of tasks"),
+    ("put queue/.batch/", "store the shared list of tasks"),
+    ("delete queue/.batch/", "delete the shared list of tasks"),
+    ("read queue/.batch/", "read the shared list of tasks"),
+    ("found queue/task/", "task {}"),
+    ("found queue/claim/", "a claim of task {}"),
+    ("found queue/result/", "the result of task {}"),
+];
+
+/// The events of the code.
 pub(super) const CODE: Words = Words {
     noun: "client",
     values: &[
@@ -74,6 +93,7 @@ pub(super) const CODE: Words = Words {
         ("Refused", "a refusal with the error {}"),
         ("Lost", "the news that the lease is lost"),
         ("Stopped", "the news that it has stopped"),
+        ("Server", "lets lease {} expire"),
     ],
     fields: &[
         ("Client.phase=Idle", "becomes idle"),
@@ -81,6 +101,6 @@ pub(super) const CODE: Words = Words {
         ("Client.phase=Running", "runs the task"),
         ("Client.phase=Leaving", "starts to give up its lease"),
     ],
-    code: store::CODE,
+    code: Code { special: |value| store::message(value, NAMES), ..store::CODE },
     ..Words::NONE
 };

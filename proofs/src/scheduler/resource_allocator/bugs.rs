@@ -33,7 +33,7 @@ fn allocated_in_any_order() -> Bug {
         state.sched.contains(&client).then(|| model.give(state, client.into(), set))
     });
     known("scheduler/allocated-in-any-order", "W15")
-        .title("the allocator ignores the order of its schedule, so clients can deadlock")
+        .title("the allocator ignores the order of its schedule, so a client can starve")
         .source("tlaplus/Examples, allocator: the guard of Allocate")
         .killed_by([explored(model, "AllocatorInvariant")])
         .harming("ClientsWillObtain", &[])

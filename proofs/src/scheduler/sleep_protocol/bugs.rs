@@ -60,6 +60,7 @@ fn trusted_searcher() -> Bug {
         )
         .source("tokio-rs/tokio 1768, PR 1788; PR 4383")
         .killed_by([explored(model, NO_LOST_WAKE_UP), code::<TrustedSearcher>()])
+        .harming("no task waits beside a sleeper", &[("workers", 1)])
 }
 
 /// A worker that rereads the epoch just before it sleeps, and so misses a notification.
@@ -91,6 +92,7 @@ fn unchecked_sleep() -> Bug {
         )
         .source("hew-lang/hew 2830")
         .killed_by([explored(model, NO_LOST_WAKE_UP), code::<UncheckedSleep>()])
+        .harming("no task waits beside a sleeper", &[("workers", 1)])
 }
 
 /// Returns a mutation in which `Push` gives its task to a busy worker, hidden from the others.
@@ -193,6 +195,7 @@ fn uncounted_sleeper() -> Bug {
         )
         .source("kvark/choir 7")
         .killed_by([explored(model, NO_LOST_WAKE_UP), code::<UncountedSleeper>()])
+        .harming("no task waits beside a sleeper", &[("workers", 1)])
 }
 
 fn lifo_slot() -> Bug {
@@ -223,6 +226,7 @@ fn no_second_look() -> Bug {
         .title("a worker does not check for tasks again after announcing that it is idle")
         .source("Dekker's algorithm: each thread writes its flag, then reads the other's")
         .killed_by([explored(model, NO_LOST_WAKE_UP), code::<NoSecondLook>()])
+        .harming("no task waits beside a sleeper", &[("workers", 1)])
 }
 
 /// In the mutant, `Recheck` always sends the worker back to searching.

@@ -40,7 +40,7 @@ fn message(value: &Value) -> Option<String> {
         }
         "Core" | "Part" => format!("a consensus message of configuration {}", fields[0]),
         "Status" => format!(
-            "the status of configuration {}, stored up to index {}",
+            "a status (configuration {}, stored up to index {})",
             fields["configuration"], fields["stored"]
         ),
         "Invite" => format!("an invitation to configuration {}", fields["number"]),

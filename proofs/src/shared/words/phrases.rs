@@ -74,6 +74,11 @@ impl Words {
         Some(text + rest)
     }
 
+    /// Formats `value` with the first of the vocabulary's own templates that fits.
+    pub(crate) fn phrase(&self, value: &Value) -> Option<String> {
+        self.values.iter().find_map(|(it, template)| self.fill(template, matching(it, value)?))
+    }
+
     /// Formats `value` with the first template that fits, or in its raw form if none does.
     pub(super) fn show(&self, value: &Value) -> String {
         /// Templates for the algorithms' structs. JSON has no struct names, so fields select one.

@@ -1,14 +1,11 @@
 //! The requests and responses of a store in words, which all its clients share.
 
-use bisim::store::{
-    Answer, By, Bytes, Compare, Direction, KeyValue, Keys, Message, Operation, Property, Range,
-    Relation, Request, Response, Revision, Txn,
-};
+use bisim::store::{Answer, Bytes, KeyValue, Keys, Message, Operation, Request, Txn};
 use serde::Deserialize as _;
 use serde_json::Value;
 
 use super::Code;
-use crate::report::{brief, counted, to_value};
+use crate::report::counted;
 use crate::shared::sentences::listed;
 
 /// The words of a store and of its clients' sessions.
@@ -22,150 +19,87 @@ pub(crate) const CODE: Code = Code {
         ("Lease", "lease timer B"),
         ("Server", "timer for the expiry of lease {}"),
     ],
-    special: message,
-    short,
     ..Code::NONE
 };
 
-fn short(value: &Value) -> Option<String> {
+/// The names of a client's requests, and of the keys in its responses.
+///
+/// Each pattern is a verb and the start of a key, and the first that fits applies. The verb is
+/// `put`, `delete`, `read`, `if` for a comparison, or `found` for a key in a response. In a name,
+/// `{}` stands for the rest of the key, and `{value}` and `{lease}` for those of a found key.
+pub(crate) type Names = &'static [(&'static str, &'static str)];
+
+/// Describes a request by its purpose, or a response by what it has found.
+pub(crate) fn message(value: &Value, names: Names) -> Option<String> {
     Some(match Message::deserialize(value).ok()? {
-        Message::Request { id, .. } => format!("request {}", id.0),
-        Message::Response { id, .. } => format!("the response to request {}", id.0),
+        Message::Request { id, request } => {
+            format!("request {} ({})", id.0, purpose(&request, names))
+        }
+        Message::Response { id, result } => {
+            let result = match result {
+                Ok(response) => outcome(&response.answer, names),
+                Err(error) => format!("the error \"{error}\""),
+            };
+            format!("the response to request {} ({result})", id.0)
+        }
     })
 }
 
-fn message(value: &Value) -> Option<String> {
-    let content = match Message::deserialize(value).ok()? {
-        Message::Request { request: it, .. } => request(&it),
-        Message::Response { result: Ok(Response { revision, answer: it }), .. } => {
-            format!("{}, at revision {}", answer(&it).unwrap_or("done".to_owned()), revision.0)
-        }
-        Message::Response { result: Err(error), .. } => {
-            format!("the error {}", brief(&to_value(&error)))
-        }
-    };
-    Some(format!("{} ({content})", short(value)?))
-}
-
-fn request(request: &Request) -> String {
+fn purpose(request: &Request, names: Names) -> String {
     match request {
-        Request::Operation(it) => operation(it),
+        Request::Operation(operation) => {
+            let parts = parts(operation);
+            name(&parts, names).unwrap_or_else(|| listed(&parts))
+        }
         Request::LeaseGrant { id, .. } => format!("grant lease {}", id.0),
         Request::LeaseKeepAlive(id) => format!("renew lease {}", id.0),
         Request::LeaseRevoke(id) => format!("revoke lease {}", id.0),
     }
 }
 
-fn operation(operation: &Operation) -> String {
+/// Returns the verb and the key of each part of `operation`, except those of a failed transaction.
+fn parts(operation: &Operation) -> Vec<String> {
+    let part = |verb: &str, keys: &Keys| match keys {
+        Keys::One(key) => format!("{verb} {}", text(key)),
+        Keys::Between(first, _) | Keys::From(first) => format!("{verb} {}*", text(first)),
+    };
     match operation {
-        Operation::Range(it) => format!("read {}", range(it)),
-        Operation::Put(put) => {
-            let value =
-                if put.value.is_empty() { "" } else { &format!("\"{}\" into ", text(&put.value)) };
-            let lease =
-                if put.lease.0 == 0 { "" } else { &format!(" under lease {}", put.lease.0) };
-            format!("put {value}{}{lease}", text(&put.key))
+        Operation::Range(range) => vec![part("read", &range.keys)],
+        Operation::Put(put) => vec![format!("put {}", text(&put.key))],
+        Operation::DeleteRange(keys) => vec![part("delete", keys)],
+        Operation::Txn(Txn { compare, success, .. }) => {
+            let conditions = compare.iter().map(|it| part("if", &it.keys));
+            conditions.chain(success.iter().flat_map(parts)).collect()
         }
-        Operation::DeleteRange(it) => format!("delete {}", keys(it)),
-        Operation::Txn(it) => transaction(it),
     }
 }
 
-fn transaction(Txn { compare, success, failure }: &Txn) -> String {
-    let all = |operations: &[Operation]| match operations {
-        [] => "do nothing".to_owned(),
-        _ => listed(&Vec::from_iter(operations.iter().map(operation))),
-    };
-    let conditions = listed(&Vec::from_iter(compare.iter().map(condition)));
-    match (compare.is_empty(), failure.is_empty()) {
-        (true, _) => all(success),
-        (_, true) => format!("if {conditions}: {}", all(success)),
-        _ => format!("if {conditions}: {}; else: {}", all(success), all(failure)),
+fn name(parts: &[String], names: Names) -> Option<String> {
+    names.iter().find_map(|(pattern, name)| {
+        Some(name.replace("{}", parts.iter().find_map(|part| part.strip_prefix(pattern))?))
+    })
+}
+
+fn outcome(answer: &Answer, names: Names) -> String {
+    let found = found(answer).into_iter().filter_map(|KeyValue { key, value, lease, .. }| {
+        let name = name(&[format!("found {}", text(key))], names).filter(|it| !it.is_empty())?;
+        Some(name.replace("{value}", &text(value)).replace("{lease}", &lease.0.to_string()))
+    });
+    let is_refused = matches!(answer, Answer::Txn { succeeded: false, .. });
+    let verdict = if is_refused { "nothing changed" } else { "done" };
+    match &Vec::from_iter(found)[..] {
+        [] => verdict.to_owned(),
+        many @ [_, _, _, _, ..] => format!("{verdict}; found {}", counted(many.len(), "key")),
+        few => format!("{verdict}; found {}", listed(few)),
     }
 }
 
-fn condition(Compare { keys: subject, relation, property }: &Compare) -> String {
-    let (name, value) = match property {
-        Property::Version(version) => ("version", *version),
-        Property::Create(revision) => ("creation revision", revision.0),
-        Property::Mod(revision) => ("revision", revision.0),
-        Property::Lease(lease) => ("lease", lease.0),
-        Property::Value(value) => {
-            return format!(
-                "the value of {} {} \"{}\"",
-                keys(subject),
-                verb(*relation),
-                text(value)
-            );
-        }
-    };
-    match (relation, value, property) {
-        (_, 1.., _) | (.., Property::Lease(_)) | (Relation::Less, ..) => {
-            format!("the {name} of {} {} {value}", keys(subject), verb(*relation))
-        }
-        (Relation::Equal, ..) => format!("{} is absent", keys(subject)),
-        _ => format!("{} exists", keys(subject)),
+fn found(answer: &Answer) -> Vec<&KeyValue> {
+    match answer {
+        Answer::Range { kvs, .. } => kvs.iter().collect(),
+        Answer::Txn { answers, .. } => answers.iter().flat_map(found).collect(),
+        _ => Vec::new(),
     }
-}
-
-fn verb(relation: Relation) -> &'static str {
-    match relation {
-        Relation::Equal => "is",
-        Relation::Greater => "is above",
-        Relation::Less => "is below",
-        Relation::NotEqual => "is not",
-    }
-}
-
-fn range(Range { keys: all, order, limit, max_create_revision }: &Range) -> String {
-    let end = match order {
-        (By::Create | By::Mod, Direction::Ascending) => "oldest",
-        (By::Create | By::Mod, Direction::Descending) => "newest",
-        (_, Direction::Ascending) => "first",
-        (_, Direction::Descending) => "last",
-    };
-    let part = match limit {
-        0 => String::new(),
-        1 => format!("the {end} of "),
-        _ => format!("the {end} {limit} of "),
-    };
-    match max_create_revision {
-        Revision(0) => format!("{part}{}", keys(all)),
-        Revision(last) => format!("{part}{} up to revision {last}", keys(all)),
-    }
-}
-
-/// Names a set of keys. A prefix ends in an asterisk.
-fn keys(keys: &Keys) -> String {
-    match keys {
-        Keys::One(key) => text(key),
-        Keys::Between(first, _) if *keys == Keys::prefix(first) => format!("{}*", text(first)),
-        Keys::Between(first, end) => format!("the keys from {} to {}", text(first), text(end)),
-        Keys::From(first) => format!("the keys from {}", text(first)),
-    }
-}
-
-/// Describes the result of an operation. Returns `None` for a write, which has none.
-fn answer(result: &Answer) -> Option<String> {
-    match result {
-        Answer::Range { kvs, .. } if kvs.is_empty() => Some("found nothing".to_owned()),
-        Answer::Range { kvs, .. } if kvs.len() > 3 => {
-            Some(format!("found {}", counted(kvs.len(), "key")))
-        }
-        Answer::Range { kvs, .. } => {
-            Some(format!("found {}", listed(&Vec::from_iter(kvs.iter().map(entry)))))
-        }
-        Answer::Txn { succeeded, answers } => {
-            let verdict = if *succeeded { "succeeded" } else { "the condition is false" };
-            let parts = [verdict.to_owned()].into_iter().chain(answers.iter().filter_map(answer));
-            Some(Vec::from_iter(parts).join(", "))
-        }
-        _ => None,
-    }
-}
-
-fn entry(KeyValue { key, value, .. }: &KeyValue) -> String {
-    if value.is_empty() { text(key) } else { format!("\"{}\" in {}", text(value), text(key)) }
 }
 
 fn text(bytes: &Bytes) -> String {

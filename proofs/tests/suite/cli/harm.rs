@@ -138,17 +138,22 @@ fn a_report_has_the_steps_the_cause_and_the_harm_before_the_statistics() {
             ][..],
         ),
         ("paxos --bug paxos/half-is-a-quorum", &["value 0 is chosen", "value 1 is chosen"]),
-        ("paxos --bug paxos/forgets-promise", &["below: a node restarts", ") ▶"]),
-        ("hash-ring --bug hash_ring/key-modulo-nodes --set slots=4", &["move from node"]),
+        ("paxos --bug paxos/forgets-promise", &["below: the acceptor restarts", ") ▶"]),
+        ("hash-ring --bug hash_ring/key-modulo-nodes --set slots=4", &["▶ 3 node 2 joins", "move from node"]),
+        ("--bug hash_ring/jump-with-removal", &["▶ 4 node 1 leaves", "(▶) does the harm"]),
+        ("--bug counter/lost-update", &["overwrites the count", "(▶) does the harm"]),
+        ("--bug scheduler/rounded-down", &["the timer's deadline has not come"]),
+        ("--bug scheduler/no-second-look", &["pushes a task", "sleeps although a task waits"]),
+        ("--bug raft/forgotten-vote", &["restarts, becomes a follower, and forgets its vote"]),
         ("lock --bug lock/unfenced", &["token 1, after one with token 3 ✗", "refuses it"]),
         (
             "zab --bug zab/old-leader-is-heard",
             &["ShouldNotBeTriggered\", which says that", "has sent"],
         ),
         ("--bug hash_ring/collision-overwrites", &["all keys move from node 0 to node 1"]),
-        ("--bug rpc/no-table", &["neither a call's epoch nor its table", "▶"]),
-        ("--bug counter/changed-since", &["(step 3 below: ", "would erase that add) ▶ 3 "]),
-        ("--bug lock/late-look", &["sleeps although it could take the lock"]),
+        ("--bug rpc/no-table", &["▶ 3 the server executes a duplicate"]),
+        ("--bug counter/changed-since", &["client 1 sends", "▶ 4 ", "the count is 1 after 2"]),
+        ("--bug lock/late-look", &["a second time", "sleeps although it could take the lock"]),
         ("--bug channel/room-unannounced", &["waits although the buffer has room"]),
         ("--bug rpc/same-bit", &["[LoseMsg]", "violates \"SentLeadsToRcvd\""]),
         ("--bug service/announces-early", &["has founders=2", "a handover to node 0"]),
@@ -270,6 +275,7 @@ fn a_page_has_sentences_for_specifications_and_operations() {
         ("classics/no-choosing", 3, "process 0 has read all other numbers"),
         ("counter/refusal-resets", 1, "▶ the caller subtracts "),
         ("hash_ring/keeps-old-weight", 1, "▶ bin 0 gets weight 1"),
+        ("lock/one-woken", 1, "thread 0 locks the inner mutex"),
     ] {
         let runs = runs_on_page("harm-sentences", &format!("bugs {slug} --preset quick"));
         let title = runs[0]["steps"][step]["title"].as_str().unwrap();
@@ -278,13 +284,23 @@ fn a_page_has_sentences_for_specifications_and_operations() {
 }
 
 #[test]
+fn a_column_has_the_name_that_its_steps_use() {
+    for slug in ["classics/abort-after-prepared", "counter/missed-stripe", "scheduler/relaxed-scope"] {
+        let run = &runs_on_page("harm-columns", &format!("bugs {slug} --preset quick"))[0];
+        for step in run["steps"].as_array().unwrap() {
+            let column = run["lanes"][step["lane"].as_u64().unwrap() as usize].as_str().unwrap();
+            assert!(step["title"].as_str().unwrap().contains(column), "{column}: {}", step["title"]);
+        }
+    }
+}
+
+#[test]
 fn each_bug_with_counterexamples_only_in_code_has_a_note() {
     let notes: toml::Table = include_str!("../../../src/cli/lesson/code.toml").parse().unwrap();
     let bugs: Vec<_> = targets().into_iter().flat_map(|target| target.bugs).collect();
     for bug in bugs.iter().filter(|bug| bug.model().is_none()) {
-        let has_trace = bug.mutants.iter().any(|mutant| mutant.evidence != Evidence::Simulated);
-        let cure = "proofs/src/cli/lesson/code.toml explains exactly the bugs with such a trace";
-        assert_eq!(notes.contains_key(bug.slug), has_trace, "{}: {cure}", bug.slug);
+        let cure = "proofs/src/cli/lesson/code.toml explains exactly the bugs with such a mutant";
+        assert_eq!(notes.contains_key(bug.slug), !bug.mutants.is_empty(), "{}: {cure}", bug.slug);
     }
     assert!(notes.keys().all(|slug| bugs.iter().any(|bug| bug.slug == slug)));
 }

@@ -43,7 +43,10 @@ pub(super) fn check_mark_in_model(folder: &Path, target: &Target, text: &str) {
     let wrong = (1..=states.len()).find(|&it| !is_correct(target, &file, it, states[it - 1]));
     let mark =
         text.split_once(" mark step ").and_then(|(_, it)| it.split(' ').next()?.parse().ok());
-    assert_eq!(mark, wrong, "{text}");
+    match text.contains("(▶) does the harm") {
+        true => assert!(wrong.is_some() && wrong <= mark, "{text}"),
+        false => assert_eq!(mark, wrong, "{text}"),
+    }
     assert_eq!(text.contains(" missing each step is correct"), wrong.is_none(), "{text}");
 }
 
@@ -55,6 +58,28 @@ fn raw_word(report: &str) -> Option<&str> {
         let is_call =
             word.match_indices('(').any(|(at, _)| word[..at].ends_with(char::is_alphanumeric));
         is_call || word.contains(['=', '{', '}'])
+    })
+}
+
+/// Returns a line of a lesson that has a numbered atomic, a simulator's name for a node, a number
+/// of five digits unless the bug is an overflow, or the fifth line of one step.
+fn unreadable_line<'r>(bug: &Bug, report: &'r str) -> Option<&'r str> {
+    const OVERFLOWS: [&str; 3] =
+        ["counter/half-a-word", "counter/sum-wraps", "scheduler/wrapped-deadline"];
+    let lesson = report.split_once("  counterexample: ")?.1.split("\n  rule ").next()?;
+    let is_number = |word: &str| word.parse::<u64>().is_ok();
+    let mut lines_of_step = 0;
+    lesson.lines().filter(|line| !line.starts_with("  line ")).find(|line| {
+        let words = Vec::from_iter(line.split([' ', ',', ';', ')', '▶']).filter(|it| !it.is_empty()));
+        let is_continued = line.starts_with("        ") && !line.starts_with("           ");
+        lines_of_step = if is_continued { lines_of_step + 1 } else { 1 };
+        let is_raw = words.windows(2).any(|pair| {
+            let is_large = pair[1].len() > 4 && !line.contains(&format!("{} ms", pair[1]));
+            let is_large = is_large && !OVERFLOWS.contains(&bug.slug);
+            is_number(pair[1]) && (pair[0] == "word" || is_large)
+        });
+        let names_node = words.iter().any(|word| word.strip_prefix('n').is_some_and(is_number));
+        is_raw || names_node || lines_of_step > 4
     })
 }
 
@@ -107,6 +132,7 @@ fn long_each_bug_of_code_alone_has_a_lesson() {
             }
             let text = stdout(&output);
             assert_eq!((exit(&output), raw_word(&text)), (2, None), "{text}");
+            assert_eq!(unreadable_line(bug, &text), None, "{text}");
             assert!(text.contains("\n  harm "), "{text}");
             let is_marked = text.contains("\n▶");
             assert_ne!(

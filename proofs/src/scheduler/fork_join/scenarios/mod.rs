@@ -45,8 +45,8 @@ impl Algorithm for ForkJoinAlgorithm {
     }
 
     fn lanes(case: &Case) -> Vec<String> {
-        let clients = (0..case.threads()).map(|client| format!("client {client}"));
-        clients.chain((0..case.setup.workers).map(|worker| format!("worker {worker}"))).collect()
+        let threads = case.threads() + usize::from(case.setup.workers);
+        (0..threads).map(|thread| format!("thread {thread}")).collect()
     }
 
     /// Two workers get no preemptions, which would cost too many runs. Flags force their steals.

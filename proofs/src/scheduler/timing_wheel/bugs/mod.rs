@@ -60,12 +60,15 @@ fn reversed_cascade() -> Bug {
             .then(|| TimingWheel::stop(state, timer))
     });
     known("scheduler/reversed-cascade", "own")
-        .title("a cascade reverses the order of timers with the same deadline")
+        .title("timers with the same deadline expire in the reverse order of their starts")
         .source("slots as stacks; described in tokio-rs/tokio PR 8402")
         .killed_by([
             explored(model, "timers expire in order"),
             Code::mutant(|| wheel(Fault::ReversedCascade), RESULT),
         ])
+        .note(
+            "In the code, a cascade that reverses a slot has this effect. The model has no slots.",
+        )
 }
 
 /// In the mutant, `Advance` skips over pending timers unless one is already due.
