@@ -206,7 +206,7 @@ impl Spec for TwoPhaseCommit {
 
     fn lanes(&self) -> Vec<String> {
         let managers = (0..self.managers).map(|r| format!("resource manager {r}"));
-        std::iter::once("TM".to_owned()).chain(managers).collect()
+        std::iter::once("transaction manager".to_owned()).chain(managers).collect()
     }
 
     fn lane_of(&self, action: &Action) -> Option<usize> {

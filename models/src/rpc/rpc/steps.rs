@@ -40,9 +40,7 @@ impl Rpc {
         }
         let known = &mut next.first[usize::from(id.client)];
         if (id.epoch, id.number) < *known || state.completed.contains(&id) {
-            return Err(Disabled(
-                "the server has executed the call, or its client has forgotten it",
-            ));
+            return Err(Disabled("the server executes no call that is recorded or acknowledged"));
         }
         *known = (id.epoch, first).max(*known);
         let known = *known;

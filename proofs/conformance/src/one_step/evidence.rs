@@ -180,20 +180,13 @@ impl Seeded for Mutated {
     }
 
     fn run(&self, slug: &'static str, options: &BugOptions) -> Fate {
-        let search = |seed| {
-            let choices = Choices::random(seed);
-            let found = search::search(&*self.0, choices, PATIENCE, &[], &options.interrupt);
-            Some((found.cases, found.failed?))
-        };
-        // Shrinking may end at large numbers, so the smaller of two cases explains the bug.
-        let found = [1, 2].into_iter().map_while(search);
-        let size = |choices: &Choices| choices.values().into_iter().max();
-        let Some((case, (choices, why))) = found.min_by_key(|(_, (choices, _))| size(choices))
-        else {
-            return Fate::survived(format!("{PATIENCE} single steps"));
+        let searched =
+            search::search(&*self.0, Choices::random(1), PATIENCE, &[], &options.interrupt);
+        let Some((choices, why)) = searched.failed else {
+            return Fate::survived(format!("{} single steps", searched.cases));
         };
         let (trace, file) = search::counterexample(&*self.0, &choices, Some(slug)).unzip();
-        let fate = Fate::killed(CHECK, format!("{CHECK}, case {case}"), trace, file);
+        let fate = Fate::killed(CHECK, format!("{CHECK}, case {}", searched.cases), trace, file);
         Fate { reason: Some(why.into()), ..fate }
     }
 

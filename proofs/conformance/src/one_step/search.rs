@@ -82,9 +82,10 @@ pub(super) fn search(
 
 /// Shrinks a failing case by lowering or removing choices while it still fails for the same cause.
 fn shrink(cases: &dyn Cases, mut best: Choices, mut why: String) -> (Choices, String) {
+    // Small numbers come first, because a case with them may need more choices.
     let size = |choices: &Choices| {
         let sum: u128 = choices.made.iter().map(|choice| u128::from(choice.value)).sum();
-        (choices.made.len(), sum)
+        (choices.made.iter().map(|choice| choice.value).max(), choices.made.len(), sum)
     };
     let (origin, mut has_shrunk) = (origin_of(&why), true);
     while std::mem::take(&mut has_shrunk) {

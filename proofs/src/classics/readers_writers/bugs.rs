@@ -18,8 +18,8 @@ fn writes_beside_readers() -> Bug {
         else {
             return None;
         };
-        if !state.writers.is_empty() || state.readers.contains(actor.into()) {
-            return None;
+        if !state.writers.is_empty() {
+            return Some(Err(Disabled("an actor writes")));
         }
         let mut next = state.clone();
         next.writers = state.writers.with(actor.into());

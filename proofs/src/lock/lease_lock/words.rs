@@ -53,7 +53,7 @@ fn sentence(before: &State, action: Action, after: &State) -> Option<String> {
 
 const NAMES: store::Names = &[
     ("put fence", "write under the lock"),
-    ("put lock/", "join the queue unless it is in it, and read the oldest key"),
+    ("put lock/", "join the queue if necessary, and read the oldest key"),
     ("read lock/", "read the oldest key"),
     ("found lock/inner", "an unrelated key"),
     ("found lock/", "the key of lease {lease}"),

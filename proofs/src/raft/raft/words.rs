@@ -97,7 +97,7 @@ pub(super) const WORDS: Words = Words {
         ("durable.current_term", "enters term {}"),
         ("volatile.state=Leader", "becomes the leader"),
         ("volatile.state=Follower", "becomes a follower"),
-        ("durable.voted_for=none", "forgets its vote"),
+        ("durable.voted_for=none", "now has no vote"),
         ("durable.voted_for", "votes for {}"),
         ("durable.log", "now has the log {}"),
         ("volatile.commit_index", "sets its commit index to {}"),

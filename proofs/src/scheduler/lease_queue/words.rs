@@ -72,7 +72,7 @@ const NAMES: store::Names = &[
     ("delete queue/.batch/", "delete the shared list of tasks"),
     ("read queue/.batch/", "read the shared list of tasks"),
     ("found queue/task/", "task {}"),
-    ("found queue/claim/", "a claim of task {}"),
+    ("found queue/claim/", "task {}'s claim"),
     ("found queue/result/", "the result of task {}"),
 ];
 

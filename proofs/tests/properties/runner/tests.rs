@@ -39,7 +39,12 @@ const MUTANTS: [(&str, &str, Evidence, &[&str]); 11] = [
         ],
     ),
     // This code does not fit the mapping, so it shows its own operations.
-    ("mutex", "lock/plain-store", Evidence::Interleaved, &["thread 0 changes the lock's word from 0 to 1"]),
+    (
+        "mutex",
+        "lock/plain-store",
+        Evidence::Interleaved,
+        &["thread 0 changes the lock's word from 0 to 1"],
+    ),
     (
         "work-stealing",
         "scheduler/take-without-fence",

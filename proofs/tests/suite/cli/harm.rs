@@ -3,7 +3,6 @@
 use std::fs;
 use std::path::Path;
 
-use bisim_proofs::evidence::Evidence;
 use bisim_proofs::targets::targets;
 use serde_json::Value;
 
@@ -139,12 +138,15 @@ fn a_report_has_the_steps_the_cause_and_the_harm_before_the_statistics() {
         ),
         ("paxos --bug paxos/half-is-a-quorum", &["value 0 is chosen", "value 1 is chosen"]),
         ("paxos --bug paxos/forgets-promise", &["below: the acceptor restarts", ") ▶"]),
-        ("hash-ring --bug hash_ring/key-modulo-nodes --set slots=4", &["▶ 3 node 2 joins", "move from node"]),
+        (
+            "hash-ring --bug hash_ring/key-modulo-nodes --set slots=4",
+            &["▶ 3 node 2 joins", "move from node"],
+        ),
         ("--bug hash_ring/jump-with-removal", &["▶ 4 node 1 leaves", "(▶) does the harm"]),
         ("--bug counter/lost-update", &["overwrites the count", "(▶) does the harm"]),
         ("--bug scheduler/rounded-down", &["the timer's deadline has not come"]),
         ("--bug scheduler/no-second-look", &["pushes a task", "sleeps although a task waits"]),
-        ("--bug raft/forgotten-vote", &["restarts, becomes a follower, and forgets its vote"]),
+        ("--bug raft/forgotten-vote", &["loses its vote", "and now has no vote"]),
         ("lock --bug lock/unfenced", &["token 1, after one with token 3 ✗", "refuses it"]),
         (
             "zab --bug zab/old-leader-is-heard",
@@ -285,11 +287,17 @@ fn a_page_has_sentences_for_specifications_and_operations() {
 
 #[test]
 fn a_column_has_the_name_that_its_steps_use() {
-    for slug in ["classics/abort-after-prepared", "counter/missed-stripe", "scheduler/relaxed-scope"] {
+    for slug in
+        ["classics/abort-after-prepared", "counter/missed-stripe", "scheduler/relaxed-scope"]
+    {
         let run = &runs_on_page("harm-columns", &format!("bugs {slug} --preset quick"))[0];
         for step in run["steps"].as_array().unwrap() {
             let column = run["lanes"][step["lane"].as_u64().unwrap() as usize].as_str().unwrap();
-            assert!(step["title"].as_str().unwrap().contains(column), "{column}: {}", step["title"]);
+            assert!(
+                step["title"].as_str().unwrap().contains(column),
+                "{column}: {}",
+                step["title"]
+            );
         }
     }
 }

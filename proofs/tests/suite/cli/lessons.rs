@@ -70,7 +70,8 @@ fn unreadable_line<'r>(bug: &Bug, report: &'r str) -> Option<&'r str> {
     let is_number = |word: &str| word.parse::<u64>().is_ok();
     let mut lines_of_step = 0;
     lesson.lines().filter(|line| !line.starts_with("  line ")).find(|line| {
-        let words = Vec::from_iter(line.split([' ', ',', ';', ')', '▶']).filter(|it| !it.is_empty()));
+        let words =
+            Vec::from_iter(line.split([' ', ',', ';', ')', '▶']).filter(|it| !it.is_empty()));
         let is_continued = line.starts_with("        ") && !line.starts_with("           ");
         lines_of_step = if is_continued { lines_of_step + 1 } else { 1 };
         let is_raw = words.windows(2).any(|pair| {
