@@ -214,7 +214,7 @@ fn a_wrong_mapping_diverges() {
 
     let asks = clients([&[Request::Acquire, Request::Release]]);
     wrong::<_, ReleaseIsAcquire>(&asks, "Hear");
-    wrong::<_, NoServe>(&asks, "owner did");
+    wrong::<_, NoServe>(&asks, "the actor did");
 }
 
 /// If loads are steps, the model takes the events only when the execution has ended.

@@ -9,9 +9,7 @@ use proptest::test_runner::TestRunner;
 use super::program::cases;
 use super::{Case, Interpreter};
 use crate::scheduler::fork_join::mapping::ForkJoinAlgorithm;
-use crate::threads::{
-    Algorithm as _, Event, EventOf, Lockstep, Observer as _, System as _, Tell, What, model_of,
-};
+use crate::threads::{Event, EventOf, Lockstep, Observer as _, System as _, Tell, What, model_of};
 
 /// Runs `programs` generated fork-join programs on operating system threads, and checks their steps
 /// against the model. Only the schedule varies between calls. A lost wake-up blocks this call.
@@ -40,7 +38,10 @@ fn compare(case: &Case) -> Result<(), String> {
 
 /// Runs a program, and returns its steps in an order that agrees with happens-before.
 fn record(case: &Case) -> Result<Vec<EventOf<ForkJoinAlgorithm>>, String> {
-    let (lanes, events) = (ForkJoinAlgorithm::lanes(case), Arc::new(Mutex::new(Vec::new())));
+    // The executor names its threads.
+    let mut lanes = Vec::from_iter((0..case.threads()).map(|client| format!("client {client}")));
+    lanes.extend((0..case.setup.workers).map(|worker| format!("worker {worker}")));
+    let events = Arc::new(Mutex::new(Vec::new()));
     let (names, told) = (lanes.clone(), Arc::clone(&events));
     let tell: Tell<ForkJoinAlgorithm> = Arc::new(move |_, step| {
         let current = thread::current();
