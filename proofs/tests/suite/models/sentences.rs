@@ -18,6 +18,7 @@ const VARIANTS: &[(&str, &[(&str, u32)])] = &[
     ("two-phase-commit", &[("managers", 1)]),
     ("channel", &[("capacity", 0)]),
     ("select", &[("rounds", 3)]),
+    ("async-tasks", &[("workers", 3), ("tasks", 4), ("shutdown", 0)]),
     ("escrow-counter", &[("delayed", 1)]),
     ("read-index", &[("crashes", 1)]),
     ("multi-paxos", &[("forgets", 1)]),

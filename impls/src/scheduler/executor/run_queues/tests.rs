@@ -30,7 +30,8 @@ fn explore() {
         // This stands for the fences of the notification and of the announcement.
         fence(SeqCst);
         let second = steals(&queues, 2);
-        assert!(first.join().unwrap() || second, "no worker watches the job");
+        let first = first.join().expect("the watcher does not panic");
+        assert!(first || second, "no worker watches the job");
     });
 }
 
