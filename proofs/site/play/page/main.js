@@ -95,7 +95,7 @@ function show(next, lastMove = null, isChosen = false) {
   if (isNew || isWon !== isSolved(before, puzzle)) drawPuzzles(view, content, puzzle);
 
   // In a puzzle, the moves of a run without faults would mislead.
-  const hint = (!puzzle || isGuided()) && !isWon ? nextMove() : null;
+  const hint = (!puzzle || (isGuided() && !hasGuideEnded())) && !isWon ? nextMove() : null;
   const [{ scene, moves }, legend] = [view, TEXTS[view.algorithm][1]];
   const offer = { moves, hint };
   fill(byId("picture"), ...(
@@ -143,7 +143,7 @@ function enableButtons() {
     undo: past.length || !isPrefix(played(), opening()),
     redo: future.length,
     reset: view.steps.length || opening().length,
-    quiet: !view.end && (inFlight().length || (!view.bug && view.suggestion)),
+    quiet: !view.end && (inFlight().length || (!view.bug && nextMove())),
     outdated: !view.end && inFlight().some(({ outdated }) => outdated),
   };
   for (const [id, isUsable] of Object.entries(canUse)) byId(id).ariaDisabled = String(!isUsable);
@@ -159,7 +159,11 @@ function enableButtons() {
 function visit(next, left, lastMove, isChosen) {
   left.push(position);
   show(next, lastMove, isChosen);
-  // A reload and the Back button restore this state. A link that is passed on lacks it.
+  saveAddress();
+}
+
+/** Saves the state that a reload and the Back button restore. A link that is passed on lacks it. */
+function saveAddress() {
   history.replaceState({ position, past: past.slice(-KEPT) }, "", `#${position.link}`);
 }
 
@@ -230,8 +234,8 @@ const COMMANDS = {
   redo: () => visit(/** @type {Position} */ (future.pop()), past),
   // A reset at the prepared position goes on to the very beginning.
   reset: () => go({ link: linkOf(position.link === linkOf(opening()) ? [] : opening()) }),
-  // If the network is quiet already, the next move of a run without faults comes first.
-  quiet: () => make(inFlight().length ? "quiet" : `${view.suggestion},quiet`),
+  // If the network is quiet already, the highlighted move comes first.
+  quiet: () => make(inFlight().length ? "quiet" : `${nextMove()},quiet`),
   outdated: () => make("drop-outdated"),
   copy: () => Promise.resolve().then(() => navigator.clipboard.writeText(location.href)).then(
     () => fill(byId("copy"), "Copied ✓"),
@@ -257,7 +261,8 @@ function activate(control) {
   if (control.hasAttribute("data-move")) {
     make(control.getAttribute("data-move"));
   } else if (control.hasAttribute("data-step")) {
-    go(afterStep(Number(control.getAttribute("data-step"))));
+    const count = Number(control.getAttribute("data-step"));
+    if (count < view.steps.length) go(afterStep(count));
   } else if (control.ariaDisabled !== "true" && !isPause) {
     if (LEAPS.includes(control.id)) history.pushState(null, "");
     COMMANDS[control.id]();
@@ -266,11 +271,14 @@ function activate(control) {
 
 function openAddress() {
   pause();
-  [past, future] = [history.state?.past ?? [], []];
   // Some programs that pass on links encode their commas and colons.
   const link = location.hash.slice(1).replace(/%(2C|2F|3A)/gi, decodeURIComponent) || "raft";
+  const isNew = !history.state;
+  // The browser clears the saved state if the reader opens the current address again.
+  if (isNew && link === position?.link) saveAddress();
+  [past, future] = [history.state?.past ?? [], []];
   show({ ...history.state?.position, link });
-  if (!history.state) scrollTo(0, 0);
+  if (isNew) scrollTo(0, 0);
 }
 
 function start() {
@@ -282,9 +290,13 @@ function start() {
   compiled = new WebAssembly.Module(bytes);
   instantiate();
   addEventListener("popstate", openAddress);
-  addEventListener("click", ({ target }) => {
-    const control = target instanceof Element && target.closest("button, [data-move]");
+  addEventListener("click", (event) => {
+    if (!(event.target instanceof Element)) return;
+    const control = event.target.closest("button, [data-move]");
     if (control) activate(control);
+    // The tab of the current algorithm would clear the run, unless it opens elsewhere.
+    const opensElsewhere = event.ctrlKey || event.metaKey || event.shiftKey;
+    if (event.target.matches("[aria-current=page]") && !opensElsewhere) event.preventDefault();
   });
   addEventListener("keydown", (event) => {
     const id = { n: "step", r: "run", u: "undo", y: "redo" }[event.key.toLowerCase()];
