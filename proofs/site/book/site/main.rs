@@ -61,6 +61,7 @@ fn build() -> Result<PathBuf> {
     write(&work.join("book.toml"), include_str!("book.toml"))?;
     write(&work.join("book.css"), include_str!("book.css"))?;
     write(&work.join("panes.js"), include_str!("panes.js"))?;
+    write(&work.join("players.js"), include_str!("players.js"))?;
     write(&work.join("search.js"), include_str!("search.js"))?;
     MDBook::load(&work)?.build()?;
 

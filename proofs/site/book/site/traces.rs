@@ -110,15 +110,15 @@ impl Run {
     }
 }
 
-/// Returns the path and the text of each bug's page. It links to its chapter, to the rules that
-/// show it with their puzzles, and to its entry in the page `list`.
+/// Returns the path and the text of each bug's page. It links to its chapter, to the puzzle of its
+/// name, to the rules that show it with their puzzles, and to its entry in the page `list`.
 pub(crate) fn pages(
     runs: &Runs,
     chapters: &[Chapter],
     (list, has_playground): (&str, bool),
 ) -> Result<Vec<(String, String)>> {
     let page_of = |(slug, run): (&String, &Run)| {
-        let (path, mut links) = (page(slug), String::new());
+        let (path, name, mut links) = (page(slug), slug.split('/').nth(1), String::new());
         let mut link = |markdown: &str, anchor: &str, text: &str| {
             let address =
                 format!("{}{}#{anchor}", to_root(&path), markdown.replace(".md", ".html"));
@@ -132,12 +132,17 @@ pub(crate) fn pages(
                 player = player.replace(&named, "");
                 link(&chapter.path, "", "← Chapter");
             }
+            let puzzles = |text| str::lines(text).filter_map(puzzle).filter(|_| has_playground);
+            // The rule that lists a bug need not be the one that its puzzle breaks.
+            let is_own = |(_, anchor): &(_, &str)| anchor.split([':', '/']).nth(1) == name;
             for section in chapter.text.split("\n### ").filter(|section| section.contains(&path)) {
                 let title = section.lines().next().unwrap_or_default();
                 link(&chapter.path, &anchor(title), &format!("← {}", title.replace('`', "")));
-                for (goal, anchor) in section.lines().filter_map(puzzle).filter(|_| has_playground)
-                {
-                    link(playground::PAGE, anchor, &format!("Puzzle: {goal}"));
+                let own = puzzles(&chapter.text).filter(is_own).map(|it| ("Puzzle", it));
+                let others = puzzles(section).filter(|it| !is_own(it));
+                let others = others.map(|it| ("Puzzle of the same rule", it));
+                for (kind, (goal, anchor)) in own.chain(others) {
+                    link(playground::PAGE, anchor, &format!("{kind}: {goal}"));
                 }
             }
         }
