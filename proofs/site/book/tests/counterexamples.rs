@@ -58,8 +58,8 @@ pub(crate) fn explain_themselves() -> Result<(), Failed> {
         let page = fs::read_to_string(&path)?;
         let (head, data) = page.split_once("id=\"data\">").ok_or("a page has no data")?;
         let data: Value = serde_json::from_str(data.split("</script>").next().unwrap_or_default())?;
-        // A bug without a mutant has an empty page, to which nothing links.
-        if let Some(runs) = data["runs"].as_array().filter(|runs| !runs.is_empty()) {
+        // The page of a bug without a mutant only says so, and nothing links to it.
+        if let Some(runs) = data["runs"].as_array().filter(|_| !page.contains("no mutant, so")) {
             checked += 1;
             faults.extend(lack(head, runs).map(|part| format!("{} lacks {part}", path.display())));
         }

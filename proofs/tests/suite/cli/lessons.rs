@@ -47,7 +47,8 @@ pub(super) fn check_mark_in_model(folder: &Path, target: &Target, text: &str) {
         true => assert!(wrong.is_some() && wrong <= mark, "{text}"),
         false => assert_eq!(mark, wrong, "{text}"),
     }
-    assert_eq!(text.contains(" missing each step is correct"), wrong.is_none(), "{text}");
+    let missing = if states.is_empty() { "the run has no step" } else { "each step is correct" };
+    assert_eq!(text.contains(&format!(" missing {missing}")), wrong.is_none(), "{text}");
 }
 
 /// Returns the first word of the steps of a report that belongs to a raw value.
