@@ -12,7 +12,7 @@ impl<S: Simulated> World<S> {
     const HELD: u64 = 48;
 
     /// Records the coverage goals that `event` (`None` for a crash) reaches at `node`. During the
-    /// fault phase, a critical one may trigger a fault at that node.
+    /// fault phase, a critical one may trigger a fault at that node. An excerpt gets the event too.
     pub(super) fn note(&mut self, node: usize, event: Option<&Event<S::Node>>) {
         let Some(scene) = scene(&self.hosts, node, event) else { return };
         self.swarm.events[node] += 1;
@@ -31,6 +31,9 @@ impl<S: Simulated> World<S> {
                     self.mute(node);
                 }
             }
+        }
+        if let Some(excerpt) = &mut self.excerpt {
+            excerpt.note::<S>((node, &self.hosts[node]), (self.now, event), self.mutation.as_ref());
         }
     }
 

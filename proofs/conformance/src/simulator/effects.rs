@@ -23,7 +23,6 @@ impl<S: Simulated> World<S> {
         let line = (self.lines > 0).then(|| (to_value(&event), received(id, &event)));
         self.log(node, || short(&event));
         self.note(node, Some(&event));
-        self.note_in_excerpt(node, Some(&event));
         let observed = self.observer.is_some().then(|| event.clone());
         let before = self.observer.as_mut().zip(scene(&self.hosts, node, Some(&event)));
         let before = before.map_or(Ok(()), |(observer, scene)| observer.arriving(&scene));

@@ -7,9 +7,9 @@ use std::collections::BTreeSet;
 
 use bisim::protocol::Event;
 
-use super::Simulated;
-use super::world::World;
-use crate::cluster::{Trial, crash};
+use super::host::Host;
+use super::{Micros, Simulated};
+use crate::cluster::{NodeMutation, Trial, crash};
 use crate::report::NodeEvent;
 
 /// The numbers of events that an excerpt shows of the faulty node: before its wrong step, after
@@ -60,13 +60,15 @@ impl Excerpt {
         let position = wanted.range(..wrong).count();
         (Self { wanted, ..Self::default() }, position)
     }
-}
 
-impl<S: Simulated> World<S> {
-    /// Adds `event`, or a crash if it is `None`, to the excerpt of the run, if it has one.
-    pub(super) fn note_in_excerpt(&mut self, node: usize, event: Option<&Event<S::Node>>) {
-        let host = &self.hosts[node];
-        let Some((excerpt, memory)) = self.excerpt.as_mut().zip(host.node.as_ref()) else { return };
+    /// Adds an `event` of `node` at the time `now`, or its crash if that is `None`.
+    pub(super) fn note<S: Simulated>(
+        &mut self,
+        (node, host): (usize, &Host<S::Node>),
+        (now, event): (Micros, Option<&Event<S::Node>>),
+        mutation: Option<&NodeMutation<S::Node>>,
+    ) {
+        let Some(memory) = &host.node else { return };
         let trial = event.map(|event| Trial {
             // The disk already has the record of an `Event::Durable`.
             has_disk: false,
@@ -74,16 +76,15 @@ impl<S: Simulated> World<S> {
             duration: |timer| Some(*S::timer(timer).start()),
             ..Trial::new(memory, &host.disk, event)
         });
-        let (trial, mutation) = (trial.as_ref(), self.mutation.as_ref());
-        if excerpt.wanted.contains(&excerpt.all.len()) {
+        let trial = trial.as_ref();
+        if self.wanted.contains(&self.all.len()) {
             let event = trial.map_or_else(crash, |trial| trial.described(mutation));
-            excerpt.shown.push((node, NodeEvent { micros: Some(self.now), ..event }));
+            self.shown.push((node, NodeEvent { micros: Some(now), ..event }));
         }
-        excerpt.all.push(Noted {
+        self.all.push(Noted {
             node,
             is_crash_or_restart: matches!(event, None | Some(Event::Recover(_))),
-            is_wrong: excerpt.wanted.is_empty()
-                && trial.is_some_and(|it| it.is_changed_by(mutation)),
+            is_wrong: self.wanted.is_empty() && trial.is_some_and(|it| it.is_changed_by(mutation)),
         });
     }
 }
