@@ -1,4 +1,8 @@
 //! Adds the source lines and the model's steps to the counterexample of an implementation.
+//!
+//! A seeded bug's wrong step comes from a comparison: the correct model replays the run, or the
+//! correct node repeats each event from the same state. Threads and data structures cannot be
+//! copied in mid-run, so their mutants call [`deviates`].
 
 use std::cell::{Cell, RefCell};
 

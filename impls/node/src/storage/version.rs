@@ -3,7 +3,11 @@
 //!
 //! The file changes only while the log holds no command after its snapshot. Commands behind the
 //! snapshot do not count, because [`Member::with_history_floor`] keeps every member from applying
-//! them.
+//! them. A compaction at the stop would not suffice: a core compacts only what it knows to be
+//! decided.
+//!
+//! The user supplies the version, because no digest covers the last commands before a crash, and a
+//! hash of the executable would refuse harmless rebuilds.
 
 use std::fs;
 use std::io::{self, Write as _};

@@ -1,4 +1,5 @@
-//! The reason why a check of an implementation has failed.
+//! The reason why a check of an implementation has failed. It stays a value until it is
+//! printed, so that a report can mark the wrong step, or name the missing one.
 
 use std::fmt;
 

@@ -1,4 +1,7 @@
 //! The checks that an execution of threads can fail.
+//!
+//! loom and shuttle end an execution by a panic, of which a failure keeps only the message. So a
+//! check records itself, with that message, before it panics.
 
 use std::cell::RefCell;
 use std::fmt::Display;
@@ -54,8 +57,7 @@ const OF_EXPLORERS: [(&str, Check); 5] = [
 ];
 
 thread_local! {
-    /// The checks that have failed in the latest execution, each with its message. A panic can
-    /// carry only that message.
+    /// The checks that have failed in the latest execution, each with its message.
     static FAILED: RefCell<Vec<(Check, String)>> = const { RefCell::new(Vec::new()) };
 }
 

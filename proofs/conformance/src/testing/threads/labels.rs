@@ -1,4 +1,7 @@
 //! The labels by which a model's actions belong to calls.
+//!
+//! Only an `Arrive` is forced to happen, and only where no thread can move. A model may make a
+//! `Step` optional, and a thread's first wait may be for an inner mutex, before it has arrived.
 
 use std::cell::Cell;
 

@@ -42,8 +42,7 @@ pub(crate) trait SnapshotMapping:
 }
 
 /// The cluster of the refinement mapping `M`, extended by an action that compacts a node's log.
-// With the bound `SnapshotMapping` here, rustdoc 1.95 crashes as it derives the auto traits.
-pub(crate) struct Compacting<M: NodeMapping> {
+pub(crate) struct Compacting<M: SnapshotMapping> {
     nodes: Nodes<M>,
     model: WithSnapshots<M::Model>,
 }
