@@ -42,7 +42,8 @@ pub(crate) trait SnapshotMapping:
 }
 
 /// The cluster of the refinement mapping `M`, extended by an action that compacts a node's log.
-pub(crate) struct Compacting<M: SnapshotMapping> {
+// With the bound `SnapshotMapping` here, rustdoc 1.100 crashes as it derives the auto traits.
+pub(crate) struct Compacting<M: NodeMapping> {
     nodes: Nodes<M>,
     model: WithSnapshots<M::Model>,
 }
