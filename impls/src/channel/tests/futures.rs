@@ -209,15 +209,21 @@ fn a_waker_may_use_the_channel() {
     });
 }
 
+/// Never drops `future`, but keeps its address, so that LeakSanitizer does not report it.
+fn forget<F>(future: F) {
+    static KEPT: crate::lock::Mutex<Vec<usize>> = crate::lock::Mutex::new(Vec::new());
+    KEPT.lock().push(Box::into_raw(Box::new(future)).addr());
+}
+
 #[test]
 fn a_forgotten_future_only_leaks() {
     let (drops, task) = (Arc::default(), Task::new());
     let (sender, receiver) = rendezvous();
-    std::mem::forget(task.waiting(sender.send_async(Counted(Arc::clone(&drops)))));
+    forget(task.waiting(sender.send_async(Counted(Arc::clone(&drops)))));
     drop(receiver.try_recv().unwrap());
     assert_eq!((drops.load(Relaxed), waiting_senders(&sender)), (1, 0));
 
-    std::mem::forget(task.waiting(receiver.recv_async()));
+    forget(task.waiting(receiver.recv_async()));
     drop(receiver);
     assert!(sender.is_closed() && task.wake_ups() == 2);
 }
