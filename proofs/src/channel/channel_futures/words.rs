@@ -113,7 +113,9 @@ fn event(before: &State, action: Action, after: &State) -> String {
     match action {
         Action::Send { kind, .. } | Action::Receive { kind, .. } => match kind {
             _ if after.result.is_some() => result,
-            _ if is_ahead => format!("{result}, ahead of an earlier call"),
+            _ if is_ahead => {
+                format!("{result}{}, ahead of an earlier call", timeout(kind == Kind::Timed))
+            }
             Kind::Future => format!("{result} in a future"),
             Kind::Select => format!("{result} in a select of a task"),
             _ => format!("{result}{}", timeout(kind == Kind::Timed)),

@@ -26,6 +26,7 @@ fn no_choosing() -> Bug {
         .title("a process does not wait while another process is still choosing its number")
         .source("Lamport 1974: choosing")
         .killed_by([explored(model, "mutual exclusion")])
+        .harming("mutual exclusion", &[("max_number", 1)])
 }
 
 /// Makes step `w2` test `num[self] <= num[nxt]` instead of comparing (number, process id) pairs.

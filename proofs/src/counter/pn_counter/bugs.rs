@@ -44,6 +44,7 @@ pub(super) fn bugs() -> Vec<Bug> {
         .killed_by([
             explored(model, "no node forgets"),
             Nodes::<GossipNodes<code::PnCounter>>::explored(lowering(), Failure::WrongEnd),
-        ]);
+        ])
+        .harming("copies that agree have counted every update once", &[]);
     vec![bug]
 }

@@ -63,7 +63,7 @@ pub(super) fn never_retransmits() -> Bug {
         }
     });
     known("paxos/never-retransmits", "own")
-        .title("a leader does not resend proposals that an acceptor's reply shows to be lost")
+        .title("a leader does not send the proposals that an acceptor's reply shows it to lack")
         .source("Lamport 2001, which leaves flow control open")
         .killed_by([Check::mutant(code)])
         .note("Only liveness fails: heartbeats succeed, so no other node replaces the leader.")

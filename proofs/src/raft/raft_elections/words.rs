@@ -156,7 +156,9 @@ fn event(before: &State, action: Action) -> Option<(Option<u8>, String)> {
             (Some(it.to), format!("receives {}, but not its entries", message(it)?))
         }
         Action::Drop(it) => (None, format!("the network loses {} to {}", message(it)?, it.to)),
-        Action::WidenGap(id) => (None, format!("suppose that server {id} is more terms behind")),
+        Action::WidenGap(id) => {
+            (None, format!("server {id} lags by two terms or more; suppose three"))
+        }
         _ => return None,
     })
 }

@@ -62,6 +62,7 @@ fn table(state: &State) -> String {
 /// Says for which epoch of the server a request is meant, under the semantics that checks it.
 fn meant_for(state: &State, bound: Epoch) -> String {
     match (state.semantics, bound) {
+        (Semantics::AtMostOnce, 0) => " (it names no epoch of the server yet)".to_owned(),
         (Semantics::AtMostOnce, _) => format!(", which is meant for epoch {bound} of the server"),
         _ => String::new(),
     }

@@ -60,7 +60,7 @@ fn sentence(before: &State, action: Action, after: &State) -> Option<String> {
         }
         (Action::Begin { thread, task }, _) => format!("thread {thread} starts task {task}"),
         (Action::Finish(id), Some(Frame::Task(task))) => {
-            format!("task {task} returns on thread {id}")
+            format!("thread {id} finishes task {task}")
         }
         (Action::Panic(id), Some(Frame::Task(task))) => {
             format!("task {task} panics on thread {id}")

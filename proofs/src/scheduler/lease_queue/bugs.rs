@@ -66,10 +66,7 @@ fn failed_by_any_attempt() -> Bug {
         }
     });
     known("scheduler/failed-by-any-attempt", "own")
-        .title(
-            "a worker whose claim has expired reports a failure, which ends another worker's \
-             attempt",
-        )
+        .title("a worker whose claim has expired reports a failure, which ends a later attempt")
         .source("compare OptimalBits/bull 1416, where a stale worker only records its error")
         .killed_by([
             explored(model, "a later attempt makes the earlier ones void"),

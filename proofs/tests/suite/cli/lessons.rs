@@ -124,6 +124,7 @@ fn check_mark_in_code(target: &Target, bug: &Bug, trace: &Value, number: usize) 
 #[ignore = "long: .ci/run runs it"]
 fn long_each_bug_of_code_alone_has_a_lesson() {
     let folder = folder("lessons");
+    let notes: toml::Table = include_str!("../../../src/cli/lesson/code.toml").parse().unwrap();
     for target in &targets() {
         for bug in target.bugs.iter().filter(|bug| bug.model().is_none()) {
             let output = bisim(&folder, &format!("check --bug {}", bug.slug));
@@ -136,6 +137,12 @@ fn long_each_bug_of_code_alone_has_a_lesson() {
             assert_eq!((exit(&output), raw_word(&text)), (2, None), "{text}");
             assert_eq!(unreadable_line(bug, &text), None, "{text}");
             assert!(text.contains("\n  harm "), "{text}");
+            let line = text.split_whitespace().collect::<Vec<_>>().join(" ");
+            for (words, remark) in
+                notes[bug.slug].get("steps").iter().flat_map(|it| it.as_table().unwrap())
+            {
+                assert!(line.contains(remark.as_str().unwrap()), "no step has {words:?}: {text}");
+            }
             let is_marked = text.contains("\n▶");
             assert_ne!(
                 is_marked,

@@ -57,7 +57,7 @@ fn scores_by_position() -> Bug {
     let code: Owner =
         |nodes, key| among(nodes, key, |at, member| (format!("node {at}"), member.weight));
     known("hash_ring/scores-by-position", "own")
-        .title("rendezvous hashing scores a node by its list index, so a removal moves other keys")
+        .title("rendezvous hashing scores a node by its index in the list, and not by its name")
         .source("textbook")
         .killed_by([Sequences::<Scores>::mutant(code, ALLOWED)])
 }

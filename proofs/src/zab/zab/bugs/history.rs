@@ -54,7 +54,7 @@ pub(super) fn truncates_too_much() -> Bug {
         }
     });
     known("zab/truncates-too-much", "Z10")
-        .title("a leader tells a follower to truncate committed transactions")
+        .title("a leader tells a follower to truncate transactions that a majority has stored")
         .source("ZOOKEEPER-3526")
         .killed_by([Zabs::sampled(code, Failure::WrongEnd)])
 }
