@@ -326,7 +326,7 @@ fn has_reason(bug: &str, step: &Value) -> bool {
         "forgotten-sleepers" => &["word = CONTENDED"],
         "check-then-add" => &["count = "],
         "taken-twice" => &["an empty queue", "queue = task"],
-        "closed-before-empty" => &["still holds a task"],
+        "closed-before-empty" => &["only if the queue is closed and empty"],
         _ => {
             let mut edits = [RAFT, PAXOS, RING].into_iter().flat_map(|file| file.edits);
             return edits.any(|edit| edit.slug == bug && step["rule"] == edit.rule);
