@@ -85,8 +85,10 @@ fn progress(entries: &[Entry]) -> String {
         let is_simulated = entries.iter().any(|entry| entry.evidence == Some(Evidence::Simulated));
         return if is_simulated { "only in random runs" } else { "not checked" }.to_owned();
     }
-    let all = counted(models(entries, Kind::is_of_model).len(), "model");
+    let count = models(entries, Kind::is_of_model).len();
+    let all = counted(count, "model");
     let decided = match models(entries, |kind| kind == Kind::Search(Progress::Undecided)).len() {
+        0 if count > 1 && stated.len() == count => format!("for all {all}"),
         0 => format!("for {} of {all}", stated.len()),
         undecided => format!("for {}; {undecided} undecided", stated.len() - undecided),
     };
