@@ -14,6 +14,8 @@ use crate::sync;
 pub(super) fn attempt(cases: &mut [impl DerefMut<Target: Case>], claim: Claim) -> Option<usize> {
     // A Fisher-Yates shuffle that stops at a ready case: each is equally likely to come first.
     for tried in 0..cases.len() {
+        // A draw of 0 picks the next case, and the highest draw this one. loom and shuttle always
+        // draw 0, and stored traces depend on the order that follows.
         let later = cases.len() - tried - 1;
         let distance = if later == 0 { 0 } else { sync::random_below(later + 1) };
         let case = if distance == later { tried } else { tried + 1 + distance };

@@ -98,7 +98,7 @@ impl TaskQueue {
             return Err(Disabled("the executor does not wait for a task"));
         }
         if !state.closed || !state.queue.is_empty() {
-            return Err(Disabled("an executor exits only if the queue is closed and empty"));
+            return Err(Disabled("an exit is allowed only if the queue is closed and empty"));
         }
         let mut next = state.clone();
         next.executors[executor] = Executor::Ended;

@@ -210,7 +210,10 @@ impl State {
     /// the shutdown.
     fn register(&mut self, w: u8, task: u8) -> Step {
         require(self.task(task).stage == Stage::New, "this is not the first poll")?;
-        require(self.shutdown == Shutdown::No, "the shutdown has begun")?;
+        require(
+            self.shutdown == Shutdown::No,
+            "a worker reads the flag again, and drops the task",
+        )?;
         self.task(task).stage = Stage::Registered;
         self.go(w, Pc::Parking(task))
     }
