@@ -7,6 +7,8 @@ pub(crate) mod exclusion;
 // Re-exports of `bisim-conformance`, plus traits that the orphan rule requires in this crate.
 pub mod cluster;
 pub mod simulation;
+// Mutants that follow one chosen run.
+pub(crate) mod script;
 // Test cases on the operating system's threads, and timed calls on the real clock.
 pub(crate) mod real_threads;
 // The check that a proved specification can simulate its model and its implementation.

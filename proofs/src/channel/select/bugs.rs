@@ -3,15 +3,19 @@
 use std::marker::PhantomData;
 use std::mem;
 
-use bisim_models::channel::select::{Action, Case, Cases, Outcome, Patience, Pc, Select, Side};
+use bisim_models::channel::select::{
+    Action, Case, Cases, Outcome, Patience, Pc, Select, Side, State,
+};
 
 use super::scenarios::{ShuttleHandles, Token};
 use super::{Call, Capacities, Handles, Selecting, Users};
 use crate::checker::step_with;
-use crate::evidence::{Bug, Mutant, explored, known};
+use crate::evidence::{Bug, Mutant, explored, explored_at, known};
 use crate::threads::{Check, SampledMutant, Shuttle};
 
 type Mutation = crate::checker::Mutation<Select>;
+
+const NONE_READY: &str = "a call gives up only while no case is ready";
 
 pub(super) fn bugs() -> Vec<Bug> {
     vec![
@@ -121,6 +125,13 @@ fn second_case() -> Bug {
         .harming("a call has one outcome", &[("rounds", 2)])
 }
 
+/// Returns the state after `thread` has taken the default branch.
+fn defaulted(state: &State, thread: u8) -> State {
+    let mut next = state.clone();
+    next.threads[usize::from(thread)].pc = Pc::Done(Outcome::Nothing);
+    next
+}
+
 /// A non-blocking select that tries only its first case.
 struct FirstCaseOnly;
 
@@ -132,10 +143,17 @@ impl Variant for FirstCaseOnly {
 }
 
 fn first_case_only() -> Bug {
+    let model = Mutation::new(|_, state, action| {
+        let Action::GiveUp { thread } = *action else { return None };
+        let Pc::Selecting(call) = state.thread(thread).pc else { return None };
+        let has_tried_first = call.cases.iter().skip(1).eq(call.untried.iter());
+        (call.patience == Patience::Never && has_tried_first && !call.untried.is_empty())
+            .then(|| Ok(defaulted(state, thread)))
+    });
     known("channel/first-case-only", "own")
         .title("a non-blocking select takes the default branch after trying only its first case")
         .source("Go specification, Select statements: default")
-        .killed_by([code::<FirstCaseOnly>()])
+        .killed_by([explored_at(model, NONE_READY, &[("channels", 2)]), code::<FirstCaseOnly>()])
 }
 
 /// A non-blocking select that tries its cases one by one, never all at the same instant.
@@ -155,11 +173,8 @@ fn default_beside_ready_case() -> Bug {
         let Action::GiveUp { thread } = *action else { return None };
         let Pc::Selecting(call) = state.thread(thread).pc else { return None };
         let has_tried_several = call.cases.iter().count() > 1 && call.untried.is_empty();
-        (call.patience == Patience::Never && has_tried_several).then(|| {
-            let mut next = state.clone();
-            next.threads[usize::from(thread)].pc = Pc::Done(Outcome::Nothing);
-            Ok(next)
-        })
+        (call.patience == Patience::Never && has_tried_several)
+            .then(|| Ok(defaulted(state, thread)))
     });
     known("channel/default-beside-ready-case", "own")
         .title(
@@ -167,10 +182,7 @@ fn default_beside_ready_case() -> Bug {
              branch although a case is ready",
         )
         .source("Go specification, Select statements: default")
-        .killed_by([
-            explored(model, "a call gives up only while no case is ready"),
-            code::<OneCaseAtATime>(),
-        ])
+        .killed_by([explored(model, NONE_READY), code::<OneCaseAtATime>()])
 }
 
 /// Leaks a sender instead of dropping it.

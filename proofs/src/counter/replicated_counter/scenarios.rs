@@ -75,6 +75,15 @@ enum Fault {
 /// A mutant's parser, which converts the counter's stored value to a count.
 pub(super) type Misreading = fn(&[u8]) -> i64;
 
+/// Replaces the counter's value in a response by the count that `parse` makes of it.
+pub(super) fn misread(result: &mut Result<Response, Error>, parse: Misreading) {
+    if let Ok(Response { answer: Answer::Txn { answers, .. }, .. }) = result
+        && let [.., Answer::Range { kvs, .. }, _] = &mut answers[..]
+    {
+        kvs.iter_mut().for_each(|key| key.value = parse(&key.value).to_string().into());
+    }
+}
+
 /// The clients, their store, and the model.
 pub(super) struct Values {
     clients: Vec<Client>,
@@ -222,11 +231,8 @@ impl Values {
                 (Ok(response), None)
             }
         };
-        if let (Some(misread), Ok(Response { answer: Answer::Txn { answers, .. }, .. })) =
-            (self.bug, &mut result)
-            && let [.., Answer::Range { kvs, .. }, _] = &mut answers[..]
-        {
-            kvs.iter_mut().for_each(|key| key.value = misread(&key.value).to_string().into());
+        if let Some(parse) = self.bug {
+            misread(&mut result, parse);
         }
         let message = Message::Response { id: CallId(self.added(added).number), result };
         self.give(index, Event::Message { from: STORE, message }, reason).map(drop)

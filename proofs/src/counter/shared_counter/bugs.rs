@@ -2,6 +2,7 @@
 
 mod steps;
 
+use bisim_models::common::Spec as _;
 use bisim_models::counter::shared::{Action, Call, Reply, SharedCounter, State, Thread};
 
 use super::mapping::counters::{BOUND, Counter, Kind, Wrapper, shipped};
@@ -11,6 +12,8 @@ use crate::checker::Mutation;
 use crate::evidence::{Bug, Mutant, deviates, explored, known};
 use crate::sequences::Sequences;
 use crate::threads::{Check, SampledMutant};
+
+const LATEST: &str = "a reply has the latest count";
 
 pub(super) fn bugs() -> Vec<Bug> {
     vec![
@@ -102,13 +105,28 @@ impl Makes for ReplyOutsideLock {
 }
 
 fn reply_outside_lock() -> Bug {
+    let model = Mutation::new(|model: &SharedCounter, state: &State, action| {
+        let Action::Return { thread, .. } = *action else { return None };
+        let mut reread = state.clone();
+        let progress = &mut reread.threads[usize::from(thread)];
+        let Thread::Applied(Call::Add(_), Ok(result)) = progress else { return None };
+        *result = state.value;
+        Some(model.step(&reread, action))
+    });
+    let model = model.offering(|_, state, _, actions| {
+        for (thread, progress) in (0..).zip(&state.threads) {
+            if matches!(*progress, Thread::Applied(Call::Add(_), Ok(it)) if it != state.value) {
+                actions.push(Action::Return { thread, reply: Ok(state.value) });
+            }
+        }
+    });
     known("counter/reply-outside-lock", "own")
         .title(
             "an add releases the lock before it reads its result, which can then include other \
              adds",
         )
         .source("textbook atomicity violation")
-        .killed_by([scheduled::<ReplyOutsideLock>()])
+        .killed_by([explored(model, LATEST), scheduled::<ReplyOutsideLock>()])
 }
 
 fn half_a_word() -> Bug {
@@ -158,17 +176,26 @@ fn refusal_resets() -> Bug {
         .killed_by([code])
 }
 
+/// The first mutant reads the cache only if an add has already returned a greater count.
 fn stale_sum() -> Bug {
-    let model = Mutation::new(|_: &SharedCounter, state: &State, action| {
-        let Action::Apply { thread } = *action else { return None };
-        let mut next = state.clone();
-        let progress = &mut next.threads[usize::from(thread)];
-        let Thread::Invoked(Call::Get) = progress else { return None };
-        *progress = Thread::Applied(Call::Get, Ok(state.acknowledged));
-        Some(Ok(next))
+    let [visible, always] = [false, true].map(|is_always| {
+        Mutation::remembering(move |model: &SharedCounter, state: &State, action, returned| {
+            if !is_always
+                && let Action::Return { thread, reply: Ok(count) } = *action
+                && let Thread::Applied(Call::Add(_), _) = state.threads[usize::from(thread)]
+            {
+                return Some(model.step(state, action).map(|next| (next, count)));
+            }
+            let Action::Apply { thread } = *action else { return None };
+            let mut next = state.clone();
+            let progress = &mut next.threads[usize::from(thread)];
+            let Thread::Invoked(Call::Get) = progress else { return None };
+            *progress = Thread::Applied(Call::Get, Ok(state.acknowledged));
+            (is_always || state.acknowledged < returned).then_some(Ok((next, returned)))
+        })
     });
     known("counter/stale-sum", "own")
         .title("a read returns a cached sum, which other calls update only when they return")
         .source("textbook stale cache")
-        .killed_by([explored(model, "a reply has the latest count")])
+        .killed_by([explored(visible, LATEST), explored(always, LATEST)])
 }

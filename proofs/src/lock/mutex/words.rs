@@ -48,7 +48,12 @@ fn sentence(before: &State, action: Action, after: &State) -> Option<String> {
         Action::Refuse { .. } => "does not go to sleep, because the lock has changed",
         Action::Expire { .. } => "times out",
         Action::Release { .. } => match (old, new) {
-            (_, Pc::Holding) => "begins to unlock, and reads the mark",
+            (_, Pc::Holding) if before.word == Word::Contended => {
+                "begins to unlock, and sees that the lock is marked as having a waiter"
+            }
+            (_, Pc::Holding) => {
+                "begins to unlock, and sees that the lock is not marked as having a waiter"
+            }
             (Pc::Holding, Pc::Waking) => "unlocks",
             (Pc::Holding, _) => "unlocks, and returns without waking a waiter",
             _ => "unlocks a lock that it does not hold",

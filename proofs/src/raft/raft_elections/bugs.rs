@@ -2,7 +2,7 @@
 
 use bisim_models::common::Disabled;
 use bisim_models::raft_elections::{
-    Body, Input, Message, RaftElections, Reaction, Rules, Server, Timer,
+    Action, Body, Input, Message, RaftElections, Reaction, Rules, Server, Timer,
 };
 use bisim_models::scope::Scopes;
 
@@ -44,10 +44,22 @@ fn reacting(
     explored_at(mutation, property, scope.expect("the model has the scope").constants)
 }
 
+/// Like [`reacting`], for `constants` that make each message a step. It omits `WidenGap`.
+fn by_message(
+    react: impl Fn(&Rules, u8, &Server, Input) -> Reacted + Send + Sync + 'static,
+    constants: &'static [(&'static str, u32)],
+) -> Mutant {
+    let mutation = Mutation::new(move |model: &RaftElections, state, action| match action {
+        Action::WidenGap(_) => Some(Err(Disabled("the gap stays as it is"))),
+        _ => Some(model.step_by(state, action, &react)),
+    });
+    explored_at(mutation, PROGRESS, constants)
+}
+
 /// Returns the rules of a server that ignores some messages.
 fn ignoring(
     ignores: fn(&Server, Message) -> bool,
-) -> impl Fn(&Rules, u8, &Server, Input) -> Reacted {
+) -> impl Fn(&Rules, u8, &Server, Input) -> Reacted + Copy {
     move |rules, id, server, input| match input {
         Input::Receive(message) if ignores(server, message) => Err(Disabled("it is ignored")),
         _ => rules.react(id, server, input),
@@ -91,18 +103,32 @@ fn drops_old_pre_vote() -> Bug {
     known("raft/drops-old-pre-vote", "own")
         .title("a server drops a pre-vote for an earlier term, so the best log cannot win")
         .source("etcd-io/etcd 8501")
-        .killed_by([reacting(react, PROGRESS, "far-terms")])
+        .killed_by([
+            by_message(react, &[("timing", 1), ("network", 1), ("starts", 1), ("max_term", 3)]),
+            reacting(react, PROGRESS, "far-terms"),
+        ])
 }
 
 fn pre_vote_in_voters_term() -> Bug {
-    // The candidate would drop a response from a term below its own, so the mutant sends none.
+    let responding = |rules: &Rules, id, server: &Server, mut input| {
+        if let Input::Receive(Message { body: Body::PreVote(_), term, .. }) = &mut input
+            && *term > server.current_term + 1
+        {
+            *term = server.current_term;
+        }
+        rules.react(id, server, input)
+    };
+    // The candidate drops a response from a term below its own, so this mutant sends none.
     let react = ignoring(|server, message| {
         matches!(message.body, Body::PreVote(_)) && message.term > server.current_term + 1
     });
     known("raft/pre-vote-in-voters-term", "own")
         .title("a pre-vote is granted in the voter's term, so a candidate that is ahead drops it")
         .source("etcd-io/etcd 8243")
-        .killed_by([reacting(react, PROGRESS, "far-terms")])
+        .killed_by([
+            by_message(responding, &[("timing", 1), ("servers", 2), ("max_term", 2)]),
+            reacting(react, PROGRESS, "far-terms"),
+        ])
 }
 
 fn silent_to_old_leader() -> Bug {

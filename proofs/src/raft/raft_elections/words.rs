@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use bisim_models::common::{Params, Spec};
 use bisim_models::raft_elections::{Action, Body, Message, RaftElections, Role, Server, State};
 
-use crate::report::{Trace, counted};
+use crate::report::{Trace, counted, to_value};
 use crate::shared::sentences::{self, joined, named};
 
 /// Returns the assumptions of a check with these parameters.
@@ -99,6 +99,7 @@ fn ranking<T: Ord>(noun: &str, state: &State, age: fn(&Server) -> T) -> String {
 fn sentence(before: &State, action: Action, after: &State) -> Option<String> {
     let (actor, event) = event(before, action)?;
     let mut own = vec![event];
+    own.extend(pre_vote(before, action, after).map(str::to_owned));
     let mut others = String::new();
     let servers = || before.servers().iter().zip(after.servers());
     for (id, (old, new)) in (0..).zip(servers()) {
@@ -125,6 +126,26 @@ fn sentence(before: &State, action: Action, after: &State) -> Option<String> {
     }
     let subject = actor.map(|id| format!("server {id} ")).unwrap_or_default();
     Some(format!("{subject}{}{others}", joined(&own)))
+}
+
+/// Says what a server does with a request for a pre-vote, or with a pre-vote of an older term.
+fn pre_vote(before: &State, action: Action, after: &State) -> Option<&'static str> {
+    let Action::Receive(Message { from, to, term, body, .. }) = action else { return None };
+    let server = before.servers().get(usize::from(to))?;
+    let sent: Vec<Message> = serde_json::from_value(to_value(after)["in_flight"].take()).ok()?;
+    let grants =
+        sent.iter().filter(|it| (it.from, it.to, it.body) == (to, from, Body::PreVoteResponse));
+    Some(match (body, grants.map(|it| it.term).max()) {
+        (Body::PreVoteResponse, _) if term < server.current_term => "drops it",
+        (Body::PreVote(_), _) if server.knows_leader => "ignores it, because it knows a leader",
+        (Body::PreVote(log), _) if log < server.last_entry => {
+            "ignores it, because its own log is newer"
+        }
+        (Body::PreVote(_), Some(own)) if own < term => "grants it in its own older term",
+        (Body::PreVote(_), Some(_)) => "grants it in the term of the request",
+        (Body::PreVote(_), None) if before.reaches(to, from) => "drops it",
+        _ => return None,
+    })
 }
 
 /// Returns whether a step has prompted server `id` to seek election. If it has not started a term,

@@ -159,7 +159,15 @@ fn only_idle_thieves() -> Bug {
         .killed_by([explored_at(model, NOT_BLOCKED, &[("tasks", 3), ("shutdown", 0)])])
 }
 
+/// The first mutant prefers the slot to the shared queue too, and only tasks wake its tasks.
 fn slot_always_first() -> Bug {
+    const THREE_TASKS: Bounds = &[("workers", 1), ("tasks", 3), ("shutdown", 0)];
+    let strict = omitting(|state, action| match action {
+        Action::Take(w, End::Queue) | Action::Find(w, _) => {
+            state.workers.get(usize::from(w)).is_some_and(|it| it.slot.is_some())
+        }
+        _ => matches!(action, Action::Signal(_)),
+    });
     let model = omitting(|state, action| {
         let Action::Take(w, End::Queue) = action else { return false };
         state.workers.get(usize::from(w)).is_some_and(|it| it.slot.is_some())
@@ -167,7 +175,7 @@ fn slot_always_first() -> Bug {
     known("scheduler/slot-always-first", "own")
         .title("a worker always prefers its slot, so two tasks that wake each other starve a third")
         .source("tokio-rs/tokio PR 2349, PR 5712")
-        .killed_by([explored_at(model, POLLED, &[("workers", 1), ("tasks", 3), ("shutdown", 0)])])
+        .killed_by([strict, model].map(|it| explored_at(it, POLLED, THREE_TASKS)))
 }
 
 fn woken_always_first() -> Bug {
@@ -203,7 +211,7 @@ fn registers_too_late() -> Bug {
         _ => false,
     });
     known("scheduler/registers-too-late", "own")
-        .title("a worker checks for a shutdown only before a first poll, so the shutdown misses it")
+        .title("a worker checks for a shutdown only before a first poll, and not again after it")
         .source("Dekker's algorithm: each thread writes its flag, then reads the other's")
         .killed_by([explored_at(model, NO_WAITING, ONE_TASK)])
 }

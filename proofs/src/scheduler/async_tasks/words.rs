@@ -66,7 +66,11 @@ fn wakes(before: &State, task: u8, after: &State) -> Option<String> {
         Cell::Woken => "is woken already",
         Cell::Running => "is running",
     };
-    let effect = if jobs(after) > jobs(before) { ", and so gets queued" } else { "" };
+    let effect = match found {
+        _ if jobs(after) <= jobs(before) => "",
+        "is parked" => ", and so gets queued",
+        _ => ", but still gets queued",
+    };
     Some(format!("wakes task {task}, which {found}{effect}"))
 }
 
@@ -117,7 +121,7 @@ fn of_worker(before: &State, action: Action, after: &State) -> Option<String> {
             format!("puts {} into its {end}{activates}", named("task", &old.hand))
         }
         Action::Register(_) if before.shutdown != Shutdown::No => {
-            format!("{pending}registers {own} although the shutdown has begun")
+            format!("{pending}registers {own} without reading the shutdown's flag again")
         }
         Action::Register(_) => format!("{pending}registers {own}"),
         Action::Park(_) => match (was.cell, is.cell) {

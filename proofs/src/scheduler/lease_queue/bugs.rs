@@ -1,6 +1,7 @@
 //! Known bugs of distributed queues, in the model and in the nodes.
 
 use bisim::protocol::Effect;
+use bisim::scheduler::lease_queue::{Client, Phase};
 use bisim::store::{
     Answer, Compare, Keys, Message, Operation, Property, Put, Relation, Response, Txn,
 };
@@ -8,11 +9,14 @@ use bisim_models::common::{Disabled, Spec as _};
 use bisim_models::scheduler::lease_queue::{Action, LeaseQueue, Message as Sent, Task};
 
 use super::mapping::{Asked, LeaseQueueNodes, asked};
-use super::scenarios::{ATTEMPTS, QueueNode, SAME_ATTEMPT, SimulatedQueue, WRONGLY_REFUSED};
+use super::scenarios::{
+    ATTEMPTS, QueueNode, SAME_ATTEMPT, SimulatedQueue, WRONGLY_REFUSED, two_workers,
+};
 use crate::checker::step_with;
 use crate::cluster::{NodeMutation, Nodes, Role, txn_in};
 use crate::evidence::{Bug, explored, known};
 use crate::refinement::Failure;
+use crate::shared::script::Script;
 use crate::shared::store_clients::LateErrors as _;
 use crate::simulation::simulated;
 
@@ -165,13 +169,23 @@ fn trusts_the_list() -> Bug {
             claim.clear();
         }
     });
+    let script = Script {
+        cluster: two_workers,
+        bug: code,
+        steps: "hide 1 node:1 Submit; hide 2 Deliver; hide 1 node:1 Work; hide 2 Deliver; \
+                show 1 Deliver; hide 1 node:0 Work; hide 6 Deliver !to:1; show 2 Deliver !to:1; \
+                show 5 Deliver",
+        is_harmed: |state| {
+            state.clients().flatten().all(|it| matches!(it.phase(), Phase::Running(_)))
+        },
+    };
     known("scheduler/trusts-the-list", "own")
         .title(
             "a worker claims a task from a stale listing, although another worker has claimed it \
              since",
         )
         .source("the read before a claim in this client")
-        .killed_by([Queues::explored(code, Failure::Disabled)])
+        .killed_by([script.mutant(), Queues::explored(code, Failure::Disabled)])
         .note("Only the code has a mutant, because workers in the model do not list tasks.")
 }
 
@@ -183,10 +197,22 @@ fn takes_back_any_claim() -> Bug {
             txn.compare.clear();
         }
     });
+    let script = Script {
+        cluster: two_workers,
+        bug: code,
+        steps: "hide 1 node:1 Submit; hide 2 Deliver; hide 1 node:0 Work; hide 5 Deliver; \
+                show 1 Deliver; show 1 Drop; hide 1 node:1 Work; hide 5 Deliver; show 3 Deliver; \
+                show 1 node:0 Stop; show 1 Deliver; hide 3 Deliver; show 1 node:1 Fail; \
+                show 1 Deliver; hide 1 Deliver; hide 1 node:1 Work; hide 3 Deliver; show 3 Deliver",
+        is_harmed: |state| {
+            let mut phases = state.clients().flatten().map(Client::phase);
+            phases.any(|phase| matches!(phase, Phase::Running(task) if task.attempt == 1))
+        },
+    };
     known("scheduler/takes-back-any-claim", "own")
         .title("a stopping worker undoes a claim without checking that the claim is its own")
         .source("the comparison in Queue::take_back")
-        .killed_by([simulated::<SimulatedQueue>(code, SAME_ATTEMPT)])
+        .killed_by([script.mutant(), simulated::<SimulatedQueue>(code, SAME_ATTEMPT)])
         .note("Only the code has a mutant, because a worker in the model cannot undo a claim.")
 }
 

@@ -6,10 +6,11 @@ use bisim::store::{CallId, Store};
 use bisim_conformance::recovery::{Calm, Recoveries, Recovers, Recovery};
 use stateright::Property;
 
-use super::scenarios::{ATTEMPTS, NAME};
+use super::scenarios::{ATTEMPTS, NAME, two_workers};
 use super::{LeaseQueueNodes, QueueNode};
 use crate::cluster::{NodeMapping, NodeMutation, NodesOf, Role};
 use crate::evidence::{Bug, known};
+use crate::shared::script::Script;
 use crate::shared::store_clients::recovery::{Clients, round};
 use crate::simulation::Rng;
 
@@ -95,12 +96,20 @@ pub(super) fn looks_once() -> Bug {
     let code = NodeMutation::<QueueNode>::on_effects(|_, _, effects, _| {
         effects.retain(|effect| *effect != Effect::Arm(Role::Client(Timer::Look)));
     });
+    let script = Script {
+        cluster: two_workers,
+        bug: code,
+        steps: "hide 1 node:1 Submit; hide 2 Deliver; hide 1 node:1 Work; hide 8 Deliver; \
+                show 1 node:0 Work; show 4 Deliver; show 1 Crash node:1; show 1 Fire Server:2; \
+                show 1 Fire node:0 Renew; show 2 Deliver; show 1 Fire Look; show 6 Deliver",
+        is_harmed: |state| !has(&state.server().disk.1, "claim/"),
+    };
     known("scheduler/looks-once", "own")
         .title(
             "a worker that finds no free task keeps renewing its lease, but never checks the queue \
              again",
         )
         .source("the polling timer of this client")
-        .killed_by([Check::mutant(code)])
+        .killed_by([script.mutant(), Check::mutant(code)])
         .note("The bug violates liveness, but not safety.")
 }

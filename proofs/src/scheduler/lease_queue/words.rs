@@ -90,7 +90,7 @@ pub(super) const CODE: Words = Words {
         ("Waiting", "waiting"),
         ("Done", "done"),
         ("Dead", "dead-lettered"),
-        ("Refused", "a refusal with the error {}"),
+        ("Refused", "the news that the store has refused the request"),
         ("Lost", "the news that the lease is lost"),
         ("Stopped", "the news that it has stopped"),
         ("Server", "lets lease {} expire"),
@@ -98,7 +98,7 @@ pub(super) const CODE: Words = Words {
     fields: &[
         ("Client.phase=Idle", "becomes idle"),
         ("Client.phase=Looking", "looks for a task"),
-        ("Client.phase=Running", "runs the task"),
+        ("Client.phase=Running", "holds the task"),
         ("Client.phase=Leaving", "starts to give up its lease"),
     ],
     code: Code { special: |value| store::message(value, NAMES), ..store::CODE },

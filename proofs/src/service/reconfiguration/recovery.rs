@@ -18,6 +18,7 @@ use crate::cluster::{CRASHES, Cluster, ClusterState, Scope as _, has_crashed};
 use crate::evidence::{Bug, known};
 use crate::service::sampled::{Bounds, Code, Node, Wires, each};
 use crate::shared::consensus::recovery::{round, running};
+use crate::shared::script::Script;
 use crate::simulation::Rng;
 
 pub(super) type Check = Recoveries<Services>;
@@ -145,9 +146,25 @@ pub(super) fn only_leader_donates() -> Bug {
         }
         _ => vec![event],
     });
+    let script = Script {
+        cluster: || {
+            let members = Membership::of([0, 1].map(NodeId));
+            let change = Request::Reconfigure { id: RequestId(1), from: 1, members };
+            bounds(0, (2, 1, 1), false).cluster().with_requests(vec![(NodeId(0), change)])
+        },
+        bug: code,
+        steps: "hide 1 Fire node:0 Election; show 1 Reconfigure; hide 3 Deliver; \
+                hide 1 Fire node:1 Tick; hide 2 Deliver; show 1 Fire node:1 Tick; hide 1 Deliver; \
+                show 1 Deliver; hide 1 Deliver; show 1 Deliver; hide 1 Deliver; show 1 Deliver; \
+                hide 1 Deliver; show 2 Deliver; hide 1 Fire node:0 Election; hide 9 Deliver",
+        is_harmed: |state| {
+            let numbers = running(state).map(|node| node.configuration().number);
+            Vec::from_iter(numbers) == [2, 1] && !running(state).any(Node::leads)
+        },
+    };
     known("service/only-leader-donates", "own")
         .title("only the leader sends its state to a lagging member, although any member should")
         .source("this service, in which any member is a donor")
-        .killed_by([Check::mutant(code)])
+        .killed_by([script.mutant(), Check::mutant(code)])
         .note("Only liveness fails: an election may need the vote of the lagging member.")
 }

@@ -1,6 +1,6 @@
 //! The requests and responses of a store in words, which all its clients share.
 
-use bisim::store::{Answer, Bytes, KeyValue, Keys, Message, Operation, Request, Txn};
+use bisim::store::{Answer, Bytes, Error, KeyValue, Keys, Message, Operation, Request, Txn};
 use serde::Deserialize as _;
 use serde_json::Value;
 
@@ -38,6 +38,8 @@ pub(crate) fn message(value: &Value, names: Names) -> Option<String> {
         Message::Response { id, result } => {
             let result = match result {
                 Ok(response) => outcome(&response.answer, names),
+                // The store never returns this error, so the checks inject it as a late one.
+                Err(Error::TooLarge) => "an error, such as a timeout".to_owned(),
                 Err(error) => format!("the error \"{error}\""),
             };
             format!("the response to request {} ({result})", id.0)

@@ -65,8 +65,7 @@ fn raw_word(report: &str) -> Option<&str> {
 /// Returns a line of a lesson that has a numbered atomic, a simulator's name for a node, a number
 /// of five digits unless the bug is an overflow, or the fifth line of one step.
 fn unreadable_line<'r>(bug: &Bug, report: &'r str) -> Option<&'r str> {
-    const OVERFLOWS: [&str; 3] =
-        ["counter/half-a-word", "counter/sum-wraps", "scheduler/wrapped-deadline"];
+    const OVERFLOWS: [&str; 2] = ["counter/half-a-word", "counter/sum-wraps"];
     let lesson = report.split_once("  counterexample: ")?.1.split("\n  rule ").next()?;
     let is_number = |word: &str| word.parse::<u64>().is_ok();
     let mut lines_of_step = 0;
@@ -138,9 +137,8 @@ fn long_each_bug_of_code_alone_has_a_lesson() {
             assert_eq!(unreadable_line(bug, &text), None, "{text}");
             assert!(text.contains("\n  harm "), "{text}");
             let line = text.split_whitespace().collect::<Vec<_>>().join(" ");
-            for (words, remark) in
-                notes[bug.slug].get("steps").iter().flat_map(|it| it.as_table().unwrap())
-            {
+            let tables = ["words", "steps"].into_iter().filter_map(|it| notes[bug.slug].get(it));
+            for (words, remark) in tables.flat_map(|it| it.as_table().unwrap()) {
                 assert!(line.contains(remark.as_str().unwrap()), "no step has {words:?}: {text}");
             }
             let is_marked = text.contains("\n▶");
@@ -149,7 +147,9 @@ fn long_each_bug_of_code_alone_has_a_lesson() {
                 text.contains("\n  missing "),
                 "describe it in code.toml: {text}"
             );
-            if is_marked {
+            // A run does not record the ordering of a step that the code only reports.
+            let is_unrecorded = bug.slug.contains("/relaxed-") && !text.contains("\n  line ");
+            if is_marked && !is_unrecorded {
                 let json = stdout(&bisim(&folder, &format!("check --bug {} --json", bug.slug)));
                 let harm = &serde_json::from_str::<Value>(&json).unwrap()["results"][0]["harm"];
                 let number = harm["first_wrong_step"].as_u64().unwrap() as usize;

@@ -10,8 +10,8 @@ const CONFORMANCE: &str = "progress panics annotations cases rng evidence schedu
     recovery testing one_step";
 
 /// The modules of `bisim-proofs`, likewise. A family stands at the position of `FAMILY`.
-const PROOFS: &str = "evidence exclusion cluster simulation real_threads ties store_clients \
-    sentences words consensus entry FAMILY catalogue targets theorems cli";
+const PROOFS: &str = "evidence exclusion cluster simulation script real_threads ties \
+    store_clients sentences words consensus entry FAMILY catalogue targets theorems cli";
 
 /// The modules of `bisim-history`, likewise. `lib` stands for the types that its root re-exports.
 const HISTORY: &str = "budget error record value datum specification object options \

@@ -16,7 +16,7 @@ use crate::sequences::{Bounds, Failed, Sequential, values};
 use variant::Mutated;
 
 pub(crate) use variant::Variant;
-pub(super) use weighted::WeightedBins;
+pub(super) use weighted::{Operation, WeightedBins};
 
 /// The name of the check that the code and the model put each ball into the same bin.
 pub(super) const PLACED: &str = "the placement is the model's";

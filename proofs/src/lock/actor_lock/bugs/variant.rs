@@ -4,6 +4,7 @@ use std::marker::PhantomData;
 
 use bisim_models::lock::actor_lock::Request;
 
+use crate::evidence::deviates_next;
 use crate::lock::actor_lock::{Client, Locked};
 use crate::threads::{Loom, Runtime as _, Shuttle};
 
@@ -80,6 +81,9 @@ macro_rules! clients {
                     let mut holder = None;
                     while let Ok((client, request, reply)) = asked.recv() {
                         let answer = serve::<O>(&mut holder, client, request);
+                        if ONE_CHANNEL && answer && request == Request::Acquire {
+                            deviates_next(Some(owner), "a grant must go to its client's channel");
+                        }
                         let reply: Option<$copy::channel::Sender<bool>> = reply;
                         let _ = reply.map(|reply| reply.send(answer));
                     }

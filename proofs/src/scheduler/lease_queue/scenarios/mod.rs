@@ -16,7 +16,7 @@ use bisim::store::{
 };
 
 use crate::cluster::{
-    Bounds, Cluster, Envelope, Leaseholder, Network, Role, client_or_store, store_of,
+    Bag, Bounds, Cluster, Envelope, Leaseholder, Network, Role, client_or_store, store_of,
 };
 use crate::simulation::{Answers, Local, Micros, Observer, Rng, Turn, lease_timer};
 
@@ -74,6 +74,18 @@ pub(super) fn cluster<N: Network<Message> + Sync + 'static>(
         Role::Client(client) => scope.faulty || client.calls().count() < 2 || !begins(client),
         Role::Server(_) => true,
     })
+}
+
+/// Returns the cluster of the scripted runs: two workers that take claims back, and one task.
+pub(super) fn two_workers() -> Cluster<QueueNode, Bag<Message>> {
+    let client = Client::new(NodeId(2), Queue::new(NAME, ATTEMPTS.into()), 10, CallId(0));
+    let requests = |id| {
+        let submit = Request::Submit { id: name("a"), payload: "".into() };
+        let work = Request::Work { lease: LeaseId(u64::from(id) + 1) };
+        vec![submit, work, Request::Fail { reason: "".into() }, Request::Stop]
+    };
+    let client = |_| client.clone().taking_back();
+    Cluster::of_clients(2, client, Server::default(), Bag::default(), requests).with_crashes(1)
 }
 
 fn name(task: impl ToString) -> Bytes {

@@ -5,8 +5,10 @@ mod variant;
 use bisim_models::scheduler::timing_wheel::{Action, State, TimingWheel};
 
 use super::mapping::{Lockstep, NEXT_EVENT, RESULT};
+use super::scenarios::{Operation, Tick};
 use crate::evidence::{Bug, explored, known};
-use crate::sequences::Sequences;
+use crate::sequences::{Sequences, bounds};
+use crate::shared::script::Operations;
 use variant::{Fault, wheel};
 
 type Mutation = crate::checker::Mutation<TimingWheel>;
@@ -24,12 +26,19 @@ pub(super) fn bugs() -> Vec<Bug> {
 }
 
 fn wrapped_deadline() -> Bug {
+    let script = Operations::<Lockstep> {
+        bounds: bounds([("start", 0)]),
+        bug: || wheel(Fault::WrapsAround),
+        steps: vec![Operation::Insert(Tick::After((1 << 36) + 5)), Operation::Pop(Tick::After(5))],
+        check: RESULT,
+    };
+    let sampled = Code::mutant(script.bug, RESULT);
     known("scheduler/wrapped-deadline", "own")
         .title(
             "a deadline beyond the wheel's highest level wraps around, so the timer expires early",
         )
         .source("twitter/rpc-perf PR 180; compare tokio-rs/tokio PR 8334")
-        .killed_by([Code::mutant(|| wheel(Fault::WrapsAround), RESULT)])
+        .killed_by([script.mutant(), sampled])
 }
 
 /// In the mutant, a slot spans two ticks, and its timers can expire in the first of them.

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::super::mapping::Wheel;
+use crate::evidence::deviates;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Fault {
@@ -62,8 +63,11 @@ impl Wheel for Varied {
         });
         self.entries[vacant] = Some(timer);
         self.keys.push(vacant);
-        let delay = deadline.saturating_sub(self.now);
-        let delay = if self.fault == Fault::WrapsAround { delay % (1 << 36) } else { delay };
+        let mut delay = deadline.saturating_sub(self.now);
+        if self.fault == Fault::WrapsAround && delay >= 1 << 36 {
+            deviates("the correct wheel files the timer under its whole deadline");
+            delay %= 1 << 36;
+        }
         self.link(self.now + delay, timer);
     }
 
