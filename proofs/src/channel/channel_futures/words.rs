@@ -37,7 +37,7 @@ pub(super) fn fault(_: &Params, trace: &Trace) -> Option<String> {
     };
     if let (Some(Outcome::Received(_)), 1..) = (after.result, before.overtakes(Pc::Receiving)) {
         let id = after.threads().find(is_unpolled)?;
-        return Some(format!("thread {id} is overtaken again, and its rival need never wait"));
+        return Some(format!("thread {id} is overtaken again by a thread that never waits"));
     }
     let lent = after.threads().find_map(|id| after.lent(id));
     after.threads().find_map(|id| {
@@ -117,13 +117,13 @@ fn event(before: &State, action: Action, after: &State) -> String {
                 format!("{result}{}, ahead of an earlier call", timeout(kind == Kind::Timed))
             }
             Kind::Future => format!("{result} in a future"),
-            Kind::Select => format!("{result} in a select of a task"),
+            Kind::Select => format!("{result} in the future of a select"),
             _ => format!("{result}{}", timeout(kind == Kind::Timed)),
         },
         Action::Poll { .. } if after.result.is_some() => format!("polls its future, and {result}"),
         Action::Poll { .. } => {
             let next = if reserves { "reserves" } else { "does not reserve" };
-            format!("polls its future, has lost, and {result}; its next notification {next}")
+            format!("polls its future too late, and {result}; its next notification {next}")
         }
         Action::Drop { .. } => "drops its future".to_owned(),
         Action::Close { .. } => result,

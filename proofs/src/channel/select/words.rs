@@ -49,7 +49,7 @@ fn doing(state: &State, id: u8) -> String {
     let text = match state.thread(id).pc {
         Pc::Selecting(_) => return "selects".to_owned(),
         Pc::Abandoning(Case { channel, .. }) => format!("will close channel {channel}"),
-        Pc::Closing { channel, .. } => format!("ends the waits on channel {channel}"),
+        Pc::Closing { channel, .. } => format!("finishes its close of channel {channel}"),
         Pc::Done(Outcome::Sent { channel }) => {
             format!(
                 "has sent value {} on channel {channel}",

@@ -35,7 +35,7 @@ fn sentence(before: &State, action: Action, after: &State) -> Option<String> {
         }
         Action::ReceiveRequest { p, q } => {
             format!(
-                "process {p} acknowledges the request of process {q} with timestamp {}",
+                "process {p} acknowledges the request of process {q}, which has timestamp {}",
                 time(p, q)?
             )
         }

@@ -44,7 +44,7 @@ fn sentence(before: &State, action: Action, after: &State) -> Option<String> {
         Action::Give { all: true, .. } => "adds two tokens, and will notify all waiters",
         Action::Take { .. } => "takes a token",
         Action::Enqueue { .. } if new.word == Word::Signalled => &format!(
-            "finds no token, waits, and takes the signal of thread {}",
+            "finds no token, begins to wait, and at once takes the signal meant for thread {}",
             after.queue.last()?
         ),
         Action::Enqueue { .. } if before.queue == after.queue => {

@@ -101,7 +101,7 @@ fn drops_old_pre_vote() -> Bug {
         matches!(message.body, Body::PreVote(_)) && message.term < server.current_term
     });
     known("raft/drops-old-pre-vote", "own")
-        .title("a server drops a pre-vote for an earlier term, so the best log cannot win")
+        .title("a server drops a pre-vote request for an earlier term, so the best log cannot win")
         .source("etcd-io/etcd 8501")
         .killed_by([
             by_message(react, &[("timing", 1), ("network", 1), ("starts", 1), ("max_term", 3)]),

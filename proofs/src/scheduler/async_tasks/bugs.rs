@@ -242,7 +242,7 @@ fn drain_without_poll() -> Bug {
 fn spawn_after_shutdown() -> Bug {
     let model = misreading(Shutdown::No, |_, action| matches!(action, Action::Spawn(_)));
     known("scheduler/spawn-after-shutdown", "own")
-        .title("the executor accepts a task after its workers have exited, so its handle hangs")
+        .title("the executor accepts a task after its workers have exited, so no worker polls it")
         .source("tokio-rs/tokio 3548")
         .killed_by([explored_at(model, "each future is finished or dropped once", ONE_TASK)])
 }

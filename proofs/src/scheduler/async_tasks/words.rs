@@ -68,7 +68,7 @@ fn wakes(before: &State, task: u8, after: &State) -> Option<String> {
     };
     let effect = match found {
         _ if jobs(after) <= jobs(before) => "",
-        "is parked" => ", and so gets queued",
+        "is parked" => ", and so becomes ready to run",
         _ => ", but still gets queued",
     };
     Some(format!("wakes task {task}, which {found}{effect}"))
@@ -142,7 +142,7 @@ fn of_worker(before: &State, action: Action, after: &State) -> Option<String> {
         Action::Rouse(_) if old.pc == Pc::Watching => "ends its nap, and searches again".into(),
         Action::Rouse(_) if before.is_notified => "is notified, and searches again".into(),
         Action::Rouse(_) => "wakes up spuriously, and searches again".into(),
-        Action::Exit(_) => "tells all workers to exit".into(),
+        Action::Exit(_) => "tells all workers to exit, and exits".into(),
         _ => return None,
     })
 }

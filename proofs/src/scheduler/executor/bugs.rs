@@ -84,7 +84,7 @@ fn begins_after_cancel() -> Bug {
         Executor::is_ready(state, task).then(|| Executor::run(state, worker.into(), task))
     });
     known("scheduler/begins-after-cancel", "own")
-        .title("a worker begins a queued task although a shutdown has cancelled all of them")
+        .title("a worker begins a queued task although a shutdown must cancel all of them")
         .source("textbook")
         .killed_by([explored(model, "no task begins after a cancelling shutdown")])
 }

@@ -52,7 +52,7 @@ fn completed_by_any_attempt() -> Bug {
         }
     });
     known("scheduler/completed-by-any-attempt", "own")
-        .title("a worker completes a task without checking that it still holds the claim")
+        .title("the store accepts a success without checking that its attempt holds the claim")
         .source("OptimalBits/bull 308: a slow worker and its successor complete one job")
         .killed_by([explored(model, ONCE), Queues::explored(code, Failure::Disabled)])
 }
@@ -150,7 +150,7 @@ fn attempts_without_limit() -> Bug {
     });
     known("scheduler/attempts-without-limit", "own")
         .title(
-            "only reported failures count as attempts, so a task that crashes its workers is \
+            "a claim ignores the limit on attempts, so a task that crashes its workers can be \
              retried forever",
         )
         .source("nazarli-shabnam/clevis 130")

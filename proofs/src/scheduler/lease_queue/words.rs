@@ -47,7 +47,7 @@ fn sentence(before: &State, action: Action, after: &State) -> Option<String> {
         Action::Begin { worker, run } => format!("worker {worker} starts {}", attempt(run)),
         Action::Finish(id) => format!("worker {id} reports the success of {}", run_of(id)?),
         Action::GiveUp(id) => format!("worker {id} reports the failure of {}", run_of(id)?),
-        Action::Stop(id) => format!("worker {id} crashes, or abandons {}", run_of(id)?),
+        Action::Stop(id) => format!("worker {id} abandons {}, as in a crash", run_of(id)?),
         Action::Complete(run) => format!("the store accepts the success of {}", attempt(run)),
         Action::Fail(run) => format!("the store accepts the failure of {}", attempt(run)),
         Action::Expire(task) => format!("the lease on task {task} expires"),

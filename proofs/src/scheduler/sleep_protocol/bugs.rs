@@ -147,8 +147,8 @@ fn hidden(after: Caller) -> Mutation {
 fn private_inbox() -> Bug {
     known("scheduler/private-inbox", "W9")
         .title(
-            "a producer puts a task in a busy worker's private queue, where idle workers cannot \
-             find it",
+            "an idle worker cannot find a task that a producer has put in the private queue of a \
+             busy worker",
         )
         .source("tokio-rs/tokio PR 621")
         .killed_by([explored(hidden(Caller::Looking), NO_TASK_WAITS)])

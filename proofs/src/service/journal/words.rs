@@ -66,7 +66,8 @@ fn sentence(before: &State, action: Action, after: &State) -> Option<String> {
             let checkpoint = after.unsealed.as_ref()?;
             let image = checkpoint.rebuilt.as_ref()?;
             format!(
-                "begins a checkpoint with a snapshot of {}; it covers {}, with a core that {}",
+                "begins a checkpoint with a snapshot of {}; in all, the checkpoint holds {}, \
+                 and a core that {}",
                 entries(1..=checkpoint.snapshot),
                 entries(image.applied.iter().copied()),
                 content(image.core)

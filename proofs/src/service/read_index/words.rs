@@ -52,7 +52,7 @@ fn sentence(before: &State, action: Action, after: &State) -> Option<String> {
         Action::EndRound(_) => {
             let served = ids(before.reads.iter().zip(&after.reads), |(old, new)| old != new);
             format!(
-                "ends its round, and gives {} the new read index {}",
+                "ends its round with the read index {1}, which it gives to {0}",
                 named("client", served),
                 old.round?.index
             )

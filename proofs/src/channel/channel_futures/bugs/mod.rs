@@ -159,8 +159,8 @@ fn reserves_only_at_poll() -> Bug {
     });
     known("channel/reserves-only-at-poll", "own")
         .title(
-            "a future reserves only once it is polled, so a loop on its own worker overtakes it \
-             for ever",
+            "a future reserves only once it is polled, so a task that never waits can overtake \
+             it for ever",
         )
         .source("own: a channel as a semaphore, on tokio")
         .killed_by([explored(model, "no loop keeps overtaking an unpolled future")])
@@ -181,9 +181,7 @@ fn try_heeds_reservation() -> Bug {
     });
     let overtakes = || on(1, [&[AsyncRecv(Awaited)], &[Send, TryRecv, Send, TryRecv], &[Close]]);
     known("channel/try-heeds-reservation", "own")
-        .title(
-            "a try acts like a call that can wait, and so reports an empty channel beside a value",
-        )
+        .title("a non-blocking receive heeds a reservation, and so fails although a value is there")
         .source("Go specification, Select statements: default")
         .killed_by([
             explored(model, "a try fails only on a full or empty channel"),

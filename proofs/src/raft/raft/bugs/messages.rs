@@ -68,5 +68,5 @@ pub(super) fn wrong_command() -> Bug {
         .title("a follower stores the same command in every entry that it receives")
         .source("Ongaro & Ousterhout 2014, Figure 2, AppendEntries 4")
         .killed_by([model(&bug, "LogMatching", TWO_VALUES), schedules(code, Disabled)])
-        .note("The bug needs two values, and the presets have one.")
+        .note("The bug needs two different commands (values=2), and the presets have one.")
 }

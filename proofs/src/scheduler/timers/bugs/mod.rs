@@ -147,7 +147,7 @@ fn shutdown_waits_for_timer() -> Bug {
     });
     let scenario = || Scenario::new([&[after(0, FAR), ShutDown]]);
     known("scheduler/shutdown-waits-for-timer", "own")
-        .title("shutdown does not wake the sleeping timer thread, and blocks waiting for it")
+        .title("a shutdown does not wake the timer thread, and so waits for the end of its sleep")
         .source("textbook: a flag without a notification")
         .killed_by([
             explored(model, "the shutdown ends"),

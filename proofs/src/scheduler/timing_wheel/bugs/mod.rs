@@ -88,10 +88,7 @@ fn slow_hand() -> Bug {
         (first > state.now).then(|| Ok(State { now: now.max(state.now), ..state.clone() }))
     });
     known("scheduler/slow-hand", "own")
-        .title(
-            "after the time jumps, one poll does not advance the wheel far enough to reach the due \
-             timers",
-        )
+        .title("after the time jumps by several ticks, a poll misses a timer that has become due")
         .source("camunda/camunda 767")
         .killed_by([
             explored(model, "time passes no pending timer"),
@@ -101,7 +98,7 @@ fn slow_hand() -> Bug {
 
 fn stale_key() -> Bug {
     known("scheduler/stale-key", "own")
-        .title("the stale key of a finished timer cancels a new timer that reuses its slab entry")
+        .title("the stale key of a removed timer cancels a new timer that reuses its slab entry")
         .source("textbook: the ABA problem, in a slab without generations")
         .killed_by([Code::mutant(|| wheel(Fault::BareIndex), RESULT)])
 }
