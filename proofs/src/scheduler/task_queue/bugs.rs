@@ -104,7 +104,11 @@ fn runs_under_the_lock() -> Bug {
     known("scheduler/runs-under-the-lock", "own")
         .title("an executor holds the queue's lock while its task runs, so the others stay idle")
         .source("textbook")
-        .killed_by([explored(model, "no task waits beside an idle executor")])
+        .killed_by([explored_at(
+            model,
+            "no task waits beside an idle executor",
+            &[("capacity", 2)],
+        )])
 }
 
 fn cancels_one_at_a_time() -> Bug {

@@ -10,6 +10,9 @@ pub(super) fn reword(trace: &Trace) -> Option<Trace> {
 }
 
 fn describe(state: &State) -> String {
+    if state.started > 0 && state.pending.is_empty() {
+        return "no timer is pending any more".to_owned();
+    }
     let timers = state.pending.iter().map(|&(deadline, id)| match deadline < state.now {
         true => format!("; timer {id} is still pending, although it was due at tick {deadline}"),
         false => format!("; timer {id} is pending for tick {deadline}"),
