@@ -67,7 +67,7 @@ fn write_pages(folder: PathBuf, look: impl Fn(&Path, &str, &str)) {
         ("check mutex --preset quick", 0, "1.0", "The initial state"),
         ("bugs raft/commits-old-term", 0, "1.10", "Violated: LeaderCompleteness"),
         ("bugs lock/clock-jump", 0, "1.0", "No run: this bug has no mutant"),
-        ("bugs raft/never-forgets-leader", 0, "1.0", "the run has no step, because no follower"),
+        ("bugs raft/never-forgets-leader", 0, "1.0", "the run has no step, because none would"),
         ("simulate raft --seeds 1 --nodes 3", 0, "1.60", "60 of 60"),
         ("simulate zab-service --seed 1", 0, "1", "s: configuration 2: n"),
         ("simulate multi-paxos --seed 1", 0, "1", "s: leader in term "),
