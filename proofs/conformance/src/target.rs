@@ -102,4 +102,19 @@ impl Target {
         let system = self.systems.iter().find(|system| system.name() == file.system);
         system.ok_or_else(|| gone(&format!("system {}", file.system)))?.replay(file)
     }
+
+    /// Searches the scenario of a trace of threads for its failure, with the same bug. That failure
+    /// may still occur although the code's steps have changed, so that [`replay`](Self::replay)
+    /// fails. Returns `None` for any other trace, and for one whose scenario cannot be run.
+    ///
+    /// # Errors
+    /// If the search does not find the failure. The message says what was searched.
+    pub fn search(&self, file: &TraceFile) -> Option<Result<Replayed, TraceError>> {
+        let Some(slug) = &file.bug else {
+            return self.systems.iter().find(|system| system.name() == file.system)?.search(file);
+        };
+        let mutants = self.bugs.iter().find(|bug| bug.slug == slug)?.mutants.iter();
+        let systems = mutants.map(|it| &it.system).filter(|system| system.name() == file.system);
+        systems.filter_map(|system| system.search(file)).min_by_key(Result::is_err)
+    }
 }

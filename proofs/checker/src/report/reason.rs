@@ -131,7 +131,6 @@ fn difference(Change { path, before, after }: &Change) -> String {
     }
 }
 
-// A stored trace of threads holds this text, and its replay compares the two.
 impl fmt::Display for Reason {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let alternatives = self.alternatives().filter(|_| !f.alternate());

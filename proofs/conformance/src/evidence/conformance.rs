@@ -160,4 +160,10 @@ pub trait Conformance: Send + Sync {
     /// # Errors
     /// If the system or the model has changed so that the trace no longer applies.
     fn replay(&self, file: &TraceFile) -> Result<Replayed, TraceError>;
+
+    /// Serves [`Target::search`](crate::target::Target::search) for this system. The default searches
+    /// nothing, and returns `None`.
+    fn search(&self, _file: &TraceFile) -> Option<Result<Replayed, TraceError>> {
+        None
+    }
 }

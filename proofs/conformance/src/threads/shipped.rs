@@ -63,4 +63,9 @@ impl<A: Algorithm> Conformance for ShippedConstants<A> {
         let _in_use = InUse::begin();
         self.0.replay(file)
     }
+
+    fn search(&self, file: &TraceFile) -> Option<Result<Replayed, TraceError>> {
+        let _in_use = InUse::begin();
+        self.0.search(file)
+    }
 }
