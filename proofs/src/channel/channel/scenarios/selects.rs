@@ -75,7 +75,7 @@ impl Algorithm for SelectAlgorithm {
         Vec::new()
     }
 
-    fn groups(quick: bool) -> Vec<Group<Self>> {
+    fn groups(_quick: bool) -> Vec<Group<Self>> {
         let scenarios = vec![
             Scenario::with(Case::TwoMeet, [&[Selects], &[Selects]]),
             Scenario::with(Case::FirstOfTwo, [&[Selects], &[Sends], &[Sends]]),
@@ -83,8 +83,12 @@ impl Algorithm for SelectAlgorithm {
             Scenario::with(Case::TwoTasksMeet, [&[Selects], &[Selects]]),
             Scenario::with(Case::TaskRetries, [&[Selects], &[Sends], &[Sends]]),
         ];
-        let selects = Group::new("selects", scenarios).bounded(2).compared(Compared::Results);
-        if quick { Vec::new() } else { vec![selects] }
+        vec![Group::new("selects", scenarios).bounded(2).compared(Compared::Results)]
+    }
+
+    /// `ChannelAlgorithm` weakens the same orderings.
+    fn weakened_in() -> Vec<Group<Self>> {
+        Vec::new()
     }
 
     fn sampled() -> Vec<Samples<Self>> {
