@@ -34,6 +34,8 @@ pub(super) struct Model {
     pub(super) has_cancel_safe_send: bool,
     /// Whether a dropped `Recv` may lose a value.
     pub(super) may_lose_values: bool,
+    /// Whether a receive may take any value. Only a report sets this, to tell what has failed.
+    pub(super) is_unordered: bool,
 }
 
 /// A call. Only `Send` and `Recv` wait.
@@ -109,10 +111,10 @@ impl State {
         next
     }
 
-    /// Returns the state after the call of `thread` has ended, and taken the oldest value.
-    fn ended_with_value(&self, thread: usize) -> Option<Self> {
+    /// Returns the state after the call of `thread` has ended, and taken the value at `position`.
+    fn ended_with_value(&self, thread: usize, position: usize) -> Option<Self> {
         let mut next = self.ended(thread);
-        next.queue.pop_front().map(|_| next)
+        next.queue.remove(position).map(|_| next)
     }
 }
 
@@ -162,10 +164,11 @@ impl Model {
         (own.has_offered && may_end).then(|| state.ended(own.thread))
     }
 
-    /// A receive takes the oldest value. Under `first_come` it must leave one for each earlier
-    /// receive.
-    fn receive(&self, state: &State, own: Open) -> Option<State> {
-        state.ended_with_value(own.thread).filter(|_| state.queue.len() > self.ahead(state, own))
+    /// A receive takes `value`. Under `first_come` it must leave one for each earlier receive.
+    fn receive(&self, state: &State, own: Open, value: u8) -> Option<State> {
+        let position = state.queue.iter().position(|(queued, _)| *queued == value)?;
+        let is_its_turn = state.queue.len() > self.ahead(state, own);
+        state.ended_with_value(own.thread, position).filter(|_| is_its_turn)
     }
 
     /// A call fails if the channel has ended for it. A `try` also fails if it might have to wait.
@@ -245,16 +248,18 @@ impl stateright::Model for Model {
                 continue;
             };
             let mut add = |step| actions.push((thread, call, step));
-            match (call, state.queue.front()) {
-                (Call::Send(value) | Call::TrySend(value), _) => {
+            match call {
+                Call::Send(value) | Call::TrySend(value) => {
                     add(Step::Offer(value));
                     add(Step::Finish(Reply::Sent));
                 }
-                (Call::Recv | Call::TryRecv, Some(&(oldest, _))) => {
-                    add(Step::Finish(Reply::Received(oldest)));
+                Call::Recv | Call::TryRecv => {
+                    let oldest = if self.is_unordered { usize::MAX } else { 1 };
+                    for (value, _) in state.queue.iter().take(oldest) {
+                        add(Step::Finish(Reply::Received(*value)));
+                    }
                 }
-                (Call::Recv | Call::TryRecv, None) => {}
-                (Call::Close | Call::HangUp, _) => add(Step::Finish(Reply::Done)),
+                Call::Close | Call::HangUp => add(Step::Finish(Reply::Done)),
             }
             add(Step::Finish(Reply::Refused));
             if matches!(call, Call::Send(_) | Call::Recv) {
@@ -272,11 +277,11 @@ impl stateright::Model for Model {
             Step::Begin => Some(self.begin(state, thread, call)),
             Step::Offer(value) => self.offer(state, own?, value),
             Step::Finish(Reply::Sent) => self.complete_send(state, own?),
-            Step::Finish(Reply::Received(_)) => self.receive(state, own?),
+            Step::Finish(Reply::Received(value)) => self.receive(state, own?, value),
             Step::Finish(Reply::Refused) => self.refuse(state, own?),
             Step::Finish(Reply::Done) => Some(Self::close_or_hang_up(state, own?)),
             Step::Cancel => self.cancel(state, own?),
-            Step::Lose => state.ended_with_value(thread),
+            Step::Lose => state.ended_with_value(thread, 0),
         }
     }
 

@@ -13,6 +13,7 @@ type Failed<'a> = Ending<'a, State, Call, Reply>;
 
 const RECEIVED: &str = "its value is received";
 const DELIVERED: &str = "a send has delivered its value, although its future was dropped";
+const REORDERED: &str = "the values arrive out of order: one is received before an earlier one";
 
 impl fmt::Debug for Call {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -85,7 +86,12 @@ impl Terms<State, Call, Reply> for Model {
         } else {
             None
         };
-        hint.map(str::to_owned).into_iter().chain([broken_promise(failed, call)]).collect()
+        let promise = overtaken_value(failed, call).unwrap_or_else(|| {
+            // A late value first looks as if it were lost, or as if another one were duplicated.
+            let is_late = passes(Self { is_unordered: true, ..self.clone() });
+            if is_late { REORDERED.to_owned() } else { broken_promise(failed, call) }
+        });
+        hint.map(str::to_owned).into_iter().chain([promise]).collect()
     }
 }
 
@@ -105,6 +111,25 @@ fn wrong_capacity(initial: &State, failed: &Failed<'_>, call: usize) -> String {
     }
 }
 
+/// Returns a value that the model allows `call` to receive, and that nobody has received.
+fn oldest_value(failed: &Failed<'_>, call: usize) -> Option<u8> {
+    let Failure::Reply { allowed, .. } = failed.failure else { return None };
+    allowed.iter().find_map(|(reply, _)| match *reply {
+        Reply::Received(value) if surplus(failed, call, value) > 0 => Some(value),
+        _ => None,
+    })
+}
+
+/// Names the value that `call` should have received, if it has received another one.
+fn overtaken_value(failed: &Failed<'_>, call: usize) -> Option<String> {
+    let Some(Reply::Received(value)) = failed.history[call].reply() else { return None };
+    let (name, oldest) = (failed.named(call), oldest_value(failed, call)?);
+    Some(format!(
+        "{name} receives {value} out of order, although {oldest} is the oldest value that nobody \
+         has received"
+    ))
+}
+
 fn broken_promise(failed: &Failed<'_>, call: usize) -> String {
     let (name, made) = (failed.named(call), &failed.history[call]);
     let allowed = match (failed.failure, made.call) {
@@ -115,19 +140,9 @@ fn broken_promise(failed: &Failed<'_>, call: usize) -> String {
         }
         _ => return DELIVERED.to_owned(),
     };
-    let oldest = allowed.iter().find_map(|(reply, _)| match *reply {
-        Reply::Received(value) if surplus(failed, call, value) > 0 => Some(value),
-        _ => None,
-    });
-    let reason = match (made.reply(), made.call, oldest) {
-        (Some(Reply::Received(value)), _, None) => {
+    let reason = match (made.reply(), made.call, oldest_value(failed, call)) {
+        (Some(Reply::Received(value)), ..) => {
             return format!("{name} receives {value} more often than it was sent");
-        }
-        (Some(Reply::Received(value)), _, Some(oldest)) => {
-            return format!(
-                "{name} receives {value}, although {oldest} is the oldest value that nobody has \
-                 received"
-            );
         }
         (Some(Reply::Sent), ..) => {
             let is_closed = allowed.iter().any(|(_, state)| state.is_closed);
