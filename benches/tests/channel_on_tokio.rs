@@ -3,7 +3,7 @@
 use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
 use std::time::Duration;
 
-use bisim::channel::{Receiver, Sender, bounded, unbounded};
+use bisim::channel::{Receiver, Sender, bounded, rendezvous, unbounded};
 use bisim::lock::{TokenLock, WaitGroup};
 use bisim::task::{after, block_on};
 use tokio::runtime::{Builder, Runtime};
@@ -75,6 +75,62 @@ fn a_pool_whose_workers_are_cancelled_loses_no_job() {
         }
     };
     block_on(runtime().spawn(rounds)).unwrap();
+}
+
+/// Sends on a rendezvous until 100,000 sends have returned `Ok`, and stops each `worker` after a
+/// random number of them. A worker returns the number of jobs that it has handled.
+fn handles_every_acknowledged_job<F>(worker: fn(Receiver<()>, Receiver<()>) -> F)
+where
+    F: Future<Output = u32> + Send + 'static,
+{
+    let rounds = async move {
+        let (mut random, mut total) = (fastrand::Rng::with_seed(0), 0);
+        while total < 100_000 {
+            let ((jobs, queue), (stop, stopped)) = (rendezvous(), rendezvous());
+            let worker = tokio::spawn(worker(queue, stopped));
+            let (last, mut acknowledged) = (random.u32(1..8), 0);
+            while jobs.send_async(()).await.is_ok() {
+                acknowledged += 1;
+                if acknowledged == last {
+                    stop.close();
+                }
+            }
+            assert_eq!(worker.await.expect("it does not panic"), acknowledged);
+            total += acknowledged;
+        }
+    };
+    block_on(runtime().spawn(rounds)).expect("no job is left in its channel");
+}
+
+#[test]
+fn a_worker_that_stops_in_our_select_leaves_no_acknowledged_job() {
+    handles_every_acknowledged_job(async |jobs, stop| {
+        let mut handled = 0;
+        loop {
+            bisim::select! {
+                recv(jobs) -> job => if job.is_ok() { handled += 1 } else { break handled },
+                recv(stop) => break handled,
+            }
+        }
+    });
+}
+
+#[test]
+fn a_worker_that_closes_and_drains_leaves_no_acknowledged_job() {
+    handles_every_acknowledged_job(async |jobs, stop| {
+        let mut handled = 0;
+        loop {
+            tokio::select! {
+                Ok(()) = jobs.recv_async() => handled += 1,
+                _ = stop.recv_async() => break,
+            }
+        }
+        jobs.close();
+        while jobs.recv_async().await.is_ok() {
+            handled += 1;
+        }
+        handled
+    });
 }
 
 #[test]

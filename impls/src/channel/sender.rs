@@ -4,6 +4,7 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
+use super::direction::Side;
 use super::shared::Shared;
 use super::{SendError, SendFuture, SendTimeoutError, TrySendError, WeakSender};
 
@@ -131,14 +132,14 @@ impl<T> Sender<T> {
 
 impl<T> Clone for Sender<T> {
     fn clone(&self) -> Self {
-        self.shared.lock().sending_handles += 1;
+        self.shared.lock().senders.handles += 1;
         Self { shared: Arc::clone(&self.shared) }
     }
 }
 
 impl<T> Drop for Sender<T> {
     fn drop(&mut self) {
-        self.shared.drop_sender();
+        self.shared.drop_handle(Side::Send);
     }
 }
 

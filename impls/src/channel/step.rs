@@ -4,6 +4,7 @@
 /// three, which occur only with futures.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+#[doc(hidden)]
 pub enum Step {
     /// A value is put into the buffer.
     Put,
@@ -50,6 +51,7 @@ pub enum Step {
 /// The visible state of a channel.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+#[doc(hidden)]
 pub struct Seen {
     /// The values in the buffer.
     pub buffered: usize,
@@ -65,6 +67,7 @@ pub struct Seen {
 /// no channel.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+#[doc(hidden)]
 pub struct Note {
     /// The step.
     pub step: Step,

@@ -49,10 +49,10 @@ impl<T> WeakSender<T> {
     pub fn upgrade(&self) -> Option<Sender<T>> {
         let shared = self.shared.upgrade()?;
         let mut state = shared.lock();
-        if state.sending_handles == 0 {
+        if state.senders.handles == 0 {
             return None;
         }
-        state.sending_handles += 1;
+        state.senders.handles += 1;
         drop(state);
         Some(Sender { shared })
     }

@@ -14,7 +14,8 @@
 //! whose notifications always reserve.
 //!
 //! Left out: wakers (a served future may be polled; that it is woken is seen in the implementation,
-//! under loom), and the other channels of a select, whose choice of another case is a `Drop` here.
+//! under loom), streams, to which the code leaves no value, and the other channels of a select,
+//! whose choice of another case is a `Drop` here.
 
 mod properties;
 mod spec;

@@ -9,6 +9,7 @@ use bisim_conformance::ready::Channel;
 use bisim_conformance::stand_ins::sync::{Mutex, mpsc as blocking};
 use tokio::sync::Semaphore;
 use tokio::sync::mpsc::{self, Receiver, Sender};
+use tokio_stream::StreamExt as _;
 
 use super::{breaks, few_cases, with_first_waker, work};
 use crate::{ends, with_own_seeds};
@@ -158,6 +159,47 @@ fn values_must_arrive_once_and_in_order() {
     breaks(&Test::new().channel(queue(VecDeque::pop_back)), "", "is the oldest value");
     breaks(&Test::new().channel(queue(|it| it.front().copied())), "", "is the oldest value");
     breaks(&Test::new().channel(queue(|_| None)), "", "was sent and nobody has received it");
+}
+
+#[test]
+fn a_value_that_is_only_late_is_called_out_of_order() {
+    for seed in 0..20 {
+        let rendezvous = Channel::mpmc(bisim::channel::bounded)
+            .send(async |tx, value| tx.send_async(value).await.is_ok())
+            .recv(async |rx| rx.recv_async().await.ok());
+        let report = Test::new().seed(seed).channel(rendezvous.capacities([0]));
+        let text = report.to_string().replace("\n    ", " ");
+        assert!(text.lines().last().unwrap().contains("out of order"), "{report}");
+    }
+}
+
+/// Our receiver as a stream, which outlives each future of `next`.
+struct Stream(bisim::channel::Receiver<u8>, bisim::channel::IntoStream<u8>);
+
+impl Stream {
+    fn of(receiver: bisim::channel::Receiver<u8>) -> Self {
+        Self(receiver.clone(), receiver.into_stream())
+    }
+}
+
+impl Clone for Stream {
+    fn clone(&self) -> Self {
+        Self::of(self.0.clone())
+    }
+}
+
+#[test]
+fn our_stream_keeps_no_buffered_value_from_other_receivers() {
+    let ends = |capacity| {
+        let (sender, receiver) = bisim::channel::bounded(capacity);
+        (sender, Stream::of(receiver))
+    };
+    let channel = Channel::mpmc(ends)
+        .send(async |tx, value| tx.send_async(value).await.is_ok())
+        .recv(async |rx| rx.1.next().await)
+        .try_recv(|rx| rx.0.try_recv().ok())
+        .close(|tx| tx.close());
+    Test::new().cases(4_000).channel(channel.exact_capacity().cancel_safe_send()).assert_holds();
 }
 
 #[test]

@@ -13,7 +13,7 @@ use crate::channel::channel::{Call, agrees};
 use crate::report::Reason;
 use crate::threads::{Algorithm, At, ChannelStep, Mapping, Noted, same};
 
-/// The mapping from `impls/src/channel/state.rs` to `models/src/channel/channel_futures.rs`.
+/// The mapping from `impls/src/channel` to `models/src/channel/channel_futures.rs`.
 #[derive(Clone, Debug, Default)]
 pub(in crate::channel) struct FuturesMapping {
     /// True between a `Resume` and the step that ends its critical section.

@@ -26,7 +26,7 @@ pub fn target() -> Target {
             "The Go Programming Language Specification, Select statements",
             "Vyukov, Go channels on steroids, 2014",
         ],
-        files: &["models/src/channel/select.rs", "impls/src/channel/select.rs"],
+        files: &["models/src/channel/select.rs", "impls/src/channel/select/mod.rs"],
         systems: vec![Threads::<Selecting>::boxed(), Box::new(timeouts::SELECT)],
         bugs: bugs::bugs(),
         ..Target::of::<Select>("channel")

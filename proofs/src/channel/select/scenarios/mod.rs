@@ -41,7 +41,7 @@ impl Algorithm for Selecting {
     type OnLoom = Users<handles::LoomHandles>;
     type OnShuttle = Users<ShuttleHandles>;
 
-    const SOURCE: &'static str = "channel/select.rs";
+    const SOURCE: &'static str = "channel/select/";
     const SCRIPTED: bool = true;
     const STALLED_CASES: u32 = 3;
 

@@ -5,8 +5,9 @@ use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 
 use super::case::{self, Case};
-use super::waiter::Waiter;
-use super::{Closed, Receiver, Sender, async_select, choice};
+use super::{async_select, choice};
+use crate::channel::waiter::Waiter;
+use crate::channel::{Closed, Receiver, Sender};
 use crate::sync::budget::Admission;
 
 /// Waits in a task for the first of several sends and receives that can take place, does exactly
@@ -95,7 +96,7 @@ macro_rules! __select {
     (@arm [$($cases:tt)*] $default:tt [recv($receiver:expr $(,)?)] $result:tt $guard:tt $body:expr,
         $($rest:tt)*) => {
         $crate::__select!(@split
-            [$($cases)* (RecvCase ends case (&$receiver,) $result $guard $body, receiver)]
+            [$($cases)* (RecvEnd ends case { receiver: &$receiver } $result $guard $body)]
             $default $($rest)*)
     };
     (@arm $cases:tt $default:tt [send $ends:tt] [] $($rest:tt)*) => {
@@ -107,12 +108,18 @@ macro_rules! __select {
     (@arm [$($cases:tt)*] $default:tt [send($sender:expr, &mut $slot:expr $(,)?)] $result:tt
         $guard:tt $body:expr, $($rest:tt)*) => {
         $crate::__select!(@split
-            [$($cases)* (SendCase ends case (&$sender, &mut $slot) $result $guard $body, to slot)]
+            [$($cases)* (SendEnds ends case { to: &$sender, slot: &mut $slot } $result $guard $body)]
             $default $($rest)*)
     };
     (@arm $cases:tt $default:tt [send($sender:expr, $value:expr $(,)?)] $($rest:tt)*) => {
         $crate::__select!(@arm $cases $default
             [send($sender, &mut ::core::option::Option::Some($value))] $($rest)*)
+    };
+    (@arm $cases:tt $default:tt [default $timeout:tt] $($rest:tt)*) => {
+        ::core::compile_error!(
+            "`default` never waits, so it takes no timeout: write the arm \
+             `recv(bisim::task::after(timeout)) => ...`"
+        )
     };
     (@arm $cases:tt [] [default] [] [] $body:expr, $($rest:tt)*) => {
         $crate::__select!(@split $cases [$body] $($rest)*)
@@ -120,16 +127,15 @@ macro_rules! __select {
 
     // All arms are listed. The cases, and with them their borrows, end before an arm runs.
     (@split [$(($type:ident $ends:ident $case:ident $given:tt [$($result:pat)?] [$($guard:expr)?]
-        $body:expr, $($end:ident)+))+] [$($default:expr)?]) => {{
+        $body:expr))+] [$($default:expr)?]) => {{
         let ($($case,)+) = {
             $(
                 let $ends = if $crate::__select!(@or $($guard,)? true) {
-                    ::core::option::Option::Some($given)
+                    ::core::option::Option::Some($crate::channel::select_macro::$type $given)
                 } else {
                     ::core::option::Option::None
                 };
-                let mut $case =
-                    $ends.map(|($($end,)+)| $crate::channel::select_macro::$type::new($($end),+));
+                let mut $case = $ends.map($crate::channel::select_macro::$type::case);
             )+
             let has_default = !<[&str]>::is_empty(&[$(::core::stringify!($default))?]);
             let mut selection = $crate::channel::select_macro::Selection::new(has_default);
@@ -151,8 +157,9 @@ macro_rules! __select {
     ($($other:tt)*) => {
         ::core::compile_error!(
             "a select needs one or more arms `recv(receiver) -> result => ...` or \
-             `send(sender, value) -> result => ...`, and at most one arm `default => ...`; a \
-             condition follows a comma, as in `recv(receiver), if is_on => ...`"
+             `send(sender, value) -> result => ...`, and at most one arm `default => ...`; \
+             commas separate the arms, as in a `match`; a condition follows a comma, as in \
+             `recv(receiver), if is_on => ...`; a timeout is the arm `recv(after(timeout)) => ...`"
         )
     };
 }
@@ -160,12 +167,20 @@ macro_rules! __select {
 /// A receive of a `select!`.
 pub struct RecvCase<'a, T>(case::Receive<'a, T, ()>);
 
-impl<'a, T> RecvCase<'a, T> {
-    #[inline]
-    pub fn new(receiver: &'a Receiver<T>) -> Self {
-        Self(case::Receive::new(receiver, ()))
-    }
+/// The operand of a receive. As a field of a literal, a temporary lives on, and a reference to a
+/// wrapper of the receiver is coerced.
+pub struct RecvEnd<'a, T> {
+    pub receiver: &'a Receiver<T>,
+}
 
+impl<'a, T> RecvEnd<'a, T> {
+    #[inline]
+    pub fn case(self) -> RecvCase<'a, T> {
+        RecvCase(case::Receive::new(self.receiver, ()))
+    }
+}
+
+impl<T> RecvCase<'_, T> {
     #[inline]
     pub fn if_on(&mut self) -> Option<AnyCase<'_>> {
         Some(AnyCase(&mut self.0))
@@ -174,7 +189,7 @@ impl<'a, T> RecvCase<'a, T> {
     /// Returns the result, if this case has taken place.
     #[inline]
     pub fn take_result(&mut self) -> Option<Result<T, Closed>> {
-        self.0.result.take()
+        self.0.take_result()
     }
 }
 
@@ -184,12 +199,21 @@ pub struct SendCase<'a, T> {
     is_on: bool,
 }
 
-impl<'a, T> SendCase<'a, T> {
-    #[inline]
-    pub fn new(sender: &'a Sender<T>, slot: &'a mut Option<T>) -> Self {
-        Self { is_on: slot.is_some(), case: case::Send::new(sender, slot, ()) }
-    }
+/// The operands of a send. The sender comes first, so that the value is coerced to its type, as in
+/// `send_async`.
+pub struct SendEnds<'a, T> {
+    pub to: &'a Sender<T>,
+    pub slot: &'a mut Option<T>,
+}
 
+impl<'a, T> SendEnds<'a, T> {
+    #[inline]
+    pub fn case(self) -> SendCase<'a, T> {
+        SendCase { is_on: self.slot.is_some(), case: case::Send::new(self.to, self.slot, ()) }
+    }
+}
+
+impl<T> SendCase<'_, T> {
     #[inline]
     pub fn if_on(&mut self) -> Option<AnyCase<'_>> {
         self.is_on.then_some(AnyCase(&mut self.case))
@@ -198,7 +222,7 @@ impl<'a, T> SendCase<'a, T> {
     /// Returns the result, if this case has taken place.
     #[inline]
     pub fn take_result(&mut self) -> Option<Result<(), Closed>> {
-        self.case.result.take()
+        self.case.take_result()
     }
 }
 

@@ -4,13 +4,13 @@ use std::fmt;
 use std::future::poll_fn;
 use std::ops::DerefMut;
 use std::sync::Arc;
-use std::task::{Poll, Waker, ready};
+use std::task::{Poll, Waker};
 
-use super::case::{self, Case, Handled};
+use super::case::{self, Case, Handled, Wait};
 use super::choice::{attempt, join, leave};
-use super::notified::Claim;
-use super::waiter::Waiter;
-use super::{Closed, Receiver, Sender};
+use crate::channel::direction::Claim;
+use crate::channel::waiter::Waiter;
+use crate::channel::{Closed, Receiver, Sender};
 use crate::sync::budget;
 
 /// Like [`select!`](crate::select), for a number of cases that is known only at run time. It
@@ -96,28 +96,31 @@ pub(super) fn poll(
     waker: &Waker,
 ) -> Poll<usize> {
     assert!(!cases.is_empty(), "all cases of a select are off: add one, or a default");
-    loop {
-        if let Some(call) = waiting {
-            let (number, outcome) = ready!(call.poll(waker));
-            *waiting = None;
-            let case = cases.iter().position(|case| case.number() == Some(number));
-            let case = case.expect("a wait ends with one of its cases");
-            leave(cases, Some(case));
-            // A notified case goes first, so a select never keeps a notification from other calls.
-            if cases[case].complete(outcome) {
-                return Poll::Ready(case);
+    if let Some(call) = waiting {
+        if call.waits() {
+            // Store the waker, and only then test the word. A thread that has taken an earlier
+            // waker had ended the wait before.
+            cases.iter_mut().for_each(|case| case.renew(waker));
+            if call.waits() {
+                return Poll::Pending;
             }
         }
+        *waiting = None;
+        // A notified case goes first, so a select never keeps a notification from other calls.
+        if let Some(case) = leave(cases, None) {
+            return Poll::Ready(case);
+        }
+    }
 
+    loop {
         if let Some(case) = attempt(cases, Claim::Unreserved) {
             return Poll::Ready(case);
         }
 
-        // The wait counts as timed, because the future may be dropped at any moment.
-        let call = Arc::new(Waiter::for_future());
-        let Some((case, is_done)) = join(cases, &call, true) else {
+        let call = Arc::new(Waiter::new());
+        let Some((case, is_done)) = join(cases, &call, Wait::Future(waker)) else {
             *waiting = Some(call);
-            continue;
+            return Poll::Pending;
         };
         leave(cases, None);
         if is_done {

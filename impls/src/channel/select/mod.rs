@@ -1,15 +1,25 @@
 //! Several sends and receives of which exactly one takes place.
 
+mod async_select;
+mod case;
+mod choice;
+#[doc(hidden)]
+pub mod select_macro;
+#[cfg(all(test, not(any(model_loom, model_shuttle))))]
+mod tests;
+
 use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::case::{Handled, Receive, Send};
-use super::choice::{attempt, join, last_attempt, leave, try_now};
-use super::notified::Claim;
+use super::direction::Claim;
 use super::waiter::Waiter;
 use super::{Closed, Receiver, Sender};
 use crate::sync::Deadline;
+use case::{Handled, Receive, Send, Wait};
+use choice::{attempt, join, last_attempt, leave, try_now};
+
+pub use async_select::AsyncSelect;
 
 /// Waits for the first of several sends and receives that can take place, and does that one. It
 /// blocks its thread; a task uses [`select!`](crate::select).
@@ -68,7 +78,7 @@ use crate::sync::Deadline;
 /// locks all its channels at once, to confirm that no case is ready.
 #[must_use = "a select does nothing before it is waited for"]
 pub struct Select<'a, R> {
-    pub(super) cases: Vec<Box<dyn Handled<R> + 'a>>,
+    cases: Vec<Box<dyn Handled<R> + 'a>>,
     /// The number of cases that are not off.
     cases_on: usize,
 }
@@ -172,7 +182,8 @@ impl<'a, R: 'a> Select<'a, R> {
     /// went away.
     fn wait_in_queues(&mut self, deadline: Deadline) -> Option<usize> {
         let call = Arc::new(Waiter::new());
-        let completed = match join(&mut self.cases, &call, !deadline.is_never()) {
+        let wait = Wait::Thread { timed: !deadline.is_never() };
+        let completed = match join(&mut self.cases, &call, wait) {
             // A case was ready while the call joined the queues, and this thread has completed it.
             Some((case, true)) => {
                 leave(&mut self.cases, Some(case));
@@ -194,7 +205,8 @@ impl<'a, R: 'a> Select<'a, R> {
         // The thread that completed a case has already removed it from its queue.
         leave(&mut self.cases, completed.map(|(case, _)| case));
         let (case, outcome) = completed?;
-        self.cases[case].complete(outcome).then_some(case)
+        self.cases[case].complete(outcome);
+        Some(case)
     }
 }
 
@@ -207,69 +219,5 @@ impl<'a, R: 'a> Default for Select<'a, R> {
 impl<R> fmt::Debug for Select<'_, R> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "Select {{ {} cases }}", self.cases.len())
-    }
-}
-
-#[cfg(all(test, not(any(model_loom, model_shuttle))))]
-mod tests {
-    use super::{Arc, Claim, Duration, Handled, Select, Sender, Waiter};
-    use crate::channel::bounded;
-    use crate::channel::case::{Case, Joined};
-    use crate::channel::state::Readiness;
-    use crate::channel::waiter::Outcome;
-    use crate::lock::MutexGuard;
-
-    const TIMEOUT: Duration = Duration::from_millis(1);
-
-    /// A case that looks ready, but loses its partner. Meanwhile a value arrives for another case
-    /// and the deadline passes.
-    struct LosesPartner(Sender<u8>);
-
-    impl Case for LosesPartner {
-        fn serial(&self) -> u64 {
-            self.0.shared.serial
-        }
-
-        fn lock(&self) -> MutexGuard<'_, dyn Readiness + '_> {
-            self.0.shared.lock_untyped()
-        }
-
-        fn is_ready(&self, _: &dyn Readiness) -> bool {
-            false
-        }
-
-        fn attempt(&mut self, _: Claim) -> bool {
-            false
-        }
-
-        fn join(&mut self, call: &Arc<Waiter>, _: u32, _: bool) -> Joined {
-            assert!(call.give_up() && self.0.try_send(7).is_ok());
-            std::thread::sleep(TIMEOUT);
-            Joined::Ready { done: false }
-        }
-
-        fn number(&self) -> Option<usize> {
-            None
-        }
-
-        fn leave(&mut self) {}
-
-        fn complete(&mut self, _: Outcome) -> bool {
-            true
-        }
-    }
-
-    impl Handled<u8> for LosesPartner {
-        fn finish(self: Box<Self>) -> u8 {
-            0
-        }
-    }
-
-    #[test]
-    fn a_late_select_that_has_lost_a_partner_tries_its_other_cases() {
-        let (sender, receiver) = bounded(1);
-        let mut select = Select::new().recv(&receiver, Result::unwrap);
-        select.cases.push(Box::new(LosesPartner(sender)));
-        assert_eq!(select.wait_timeout(TIMEOUT), Some(7));
     }
 }

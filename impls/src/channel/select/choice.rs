@@ -3,10 +3,10 @@
 use std::ops::DerefMut;
 use std::sync::Arc;
 
-use super::case::{Case, Joined};
-use super::notified::Claim;
-use super::waiter::Waiter;
-use super::{Note, Step};
+use super::case::{Case, Joined, Wait};
+use crate::channel::direction::Claim;
+use crate::channel::waiter::Waiter;
+use crate::channel::{Note, Step};
 use crate::sync;
 
 /// Performs one of the ready cases, if there is one, and returns its index.
@@ -14,15 +14,13 @@ use crate::sync;
 pub(super) fn attempt(cases: &mut [impl DerefMut<Target: Case>], claim: Claim) -> Option<usize> {
     // A Fisher-Yates shuffle that stops at a ready case: each is equally likely to come first.
     for tried in 0..cases.len() {
-        // A draw of 0 picks the next case, and the highest draw this one. loom and shuttle always
-        // draw 0, and stored traces depend on the order that follows.
-        let later = cases.len() - tried - 1;
-        let distance = if later == 0 { 0 } else { sync::random_below(later + 1) };
-        let case = if distance == later { tried } else { tried + 1 + distance };
-        if cases[case].attempt(claim) {
-            return Some(case);
+        let untried = cases.len() - tried;
+        if untried > 1 {
+            cases.swap(tried, tried + sync::random_below(untried));
         }
-        cases.swap(tried, case);
+        if cases[tried].attempt(claim) {
+            return Some(tried);
+        }
     }
     None
 }
@@ -72,20 +70,24 @@ fn has_ready_case(cases: &mut [impl DerefMut<Target: Case>]) -> bool {
 pub(super) fn join(
     cases: &mut [impl DerefMut<Target: Case>],
     call: &Arc<Waiter>,
-    timed: bool,
+    wait: Wait<'_>,
 ) -> Option<(usize, bool)> {
     cases.sort_unstable_by_key(|case| case.serial());
     cases.iter_mut().enumerate().find_map(|(number, case)| {
         let own = u32::try_from(number).expect("a select has fewer cases than 2^30");
-        match case.join(call, own, timed) {
+        match case.join(call, own, wait) {
             Joined::Ready { done } => Some((number, done)),
             Joined::Waits => None,
         }
     })
 }
 
-/// Takes each case out of its queue, other than the one at the index `except`.
-pub(super) fn leave(cases: &mut [impl DerefMut<Target: Case>], except: Option<usize>) {
+/// Takes each case out of its queue, other than the one at the index `except`. Returns the one of
+/// them that has then taken place, if any.
+pub(super) fn leave(
+    cases: &mut [impl DerefMut<Target: Case>],
+    except: Option<usize>,
+) -> Option<usize> {
     let others = cases.iter_mut().enumerate().filter(|(case, _)| Some(*case) != except);
-    others.for_each(|(_, other)| other.leave());
+    others.fold(None, |done, (case, other)| if other.leave() { Some(case) } else { done })
 }

@@ -1,15 +1,21 @@
 //! The sends and receives that a task awaits, on any runtime.
 
+mod parked;
+mod steps;
+#[cfg(feature = "stream")]
+pub(super) mod stream;
+
 use std::fmt;
 use std::pin::Pin;
-use std::sync::Arc;
-use std::task::{Context, Poll, Waker, ready};
+use std::task::{Context, Poll, ready};
 
-use super::seat::Seat;
-use super::shared::{Received, Shared, Wait};
-use super::waiter::Outcome;
+use super::direction::Side;
+use super::shared::Shared;
 use super::{Closed, SendError};
 use crate::sync::budget::Admission;
+
+pub(super) use parked::Parked;
+pub(super) use steps::Resumed;
 
 /// The future of [`Sender::send_async`](super::Sender::send_async).
 ///
@@ -32,8 +38,8 @@ pub struct SendFuture<'a, T> {
     channel: &'a Shared<T>,
     /// The value, until the first poll.
     value: Option<T>,
-    /// The seat that holds the value, while the call waits.
-    seat: Option<Arc<Seat<T>>>,
+    /// The place in the queue that holds the value, while the call waits.
+    place: Option<usize>,
     admission: Admission,
 }
 
@@ -42,7 +48,7 @@ impl<T> Unpin for SendFuture<'_, T> {}
 
 impl<'a, T> SendFuture<'a, T> {
     pub(super) fn new(channel: &'a Shared<T>, value: T) -> Self {
-        Self { channel, value: Some(value), seat: None, admission: Admission::default() }
+        Self { channel, value: Some(value), place: None, admission: Admission::default() }
     }
 
     /// Withdraws the send, and returns its value. Returns `None` if a receiver has taken the value,
@@ -59,8 +65,8 @@ impl<'a, T> SendFuture<'a, T> {
     /// assert_eq!(send.cancel(), None);
     /// ```
     pub fn cancel(mut self) -> Option<T> {
-        match self.seat.take() {
-            Some(seat) => self.channel.cancel_send(&seat),
+        match self.place.take() {
+            Some(place) => self.channel.cancel(Side::Send, place),
             None => self.value.take(),
         }
     }
@@ -70,31 +76,19 @@ impl<T> Future for SendFuture<'_, T> {
     type Output = Result<(), SendError<T>>;
 
     #[inline]
-    fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
-        ready!(self.admission.poll(context.waker()));
-        let channel = self.channel;
-        if self.seat.is_none() {
-            let value = self.value.take().expect("a finished send must not be polled again");
-            self.seat = channel.send_or_join(value, Wait::Future)?;
-        }
-
-        while let Some(seat) = &self.seat {
-            let (_, outcome) = ready!(seat.waiter().poll(context.waker()));
-            let seat = self.seat.take().expect("the call has waited");
-            if outcome != Outcome::Notified {
-                return Poll::Ready(channel.finish_send(&seat, outcome));
-            }
-            self.seat = channel.send_or_join(seat.take(), Wait::Notified(&seat))?;
-        }
-        Poll::Ready(Ok(()))
+    fn poll(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
+        let Self { channel, value, place, admission } = self.get_mut();
+        ready!(admission.poll(context.waker()));
+        _ = ready!(channel.poll(Side::Send, value, place, context.waker(), false));
+        Poll::Ready(value.take().map_or(Ok(()), |unsent| Err(SendError(unsent))))
     }
 }
 
 impl<T> Drop for SendFuture<'_, T> {
     #[inline]
     fn drop(&mut self) {
-        if let Some(seat) = &self.seat {
-            self.channel.cancel_send(seat);
+        if let Some(place) = self.place {
+            self.channel.cancel(Side::Send, place);
         }
     }
 }
@@ -111,7 +105,9 @@ impl<T> fmt::Debug for SendFuture<'_, T> {
 ///
 /// A dropped future loses no value. On a buffered or unbounded channel it receives only in the poll
 /// that returns. On a rendezvous, a sender can hand it a value at any time after the first poll. A
-/// drop gives that value to the next receiver, **perhaps after later values**.
+/// drop gives that value to the next receiver, **perhaps after later values**. If none waits, the
+/// channel stores the value, although its send has returned. So a receiver that stops must
+/// [close and drain](super#stop-a-receiver) the channel.
 ///
 /// # Limits
 ///
@@ -123,14 +119,14 @@ impl<T> fmt::Debug for SendFuture<'_, T> {
 #[must_use = "a future does nothing before it is awaited"]
 pub struct RecvFuture<'a, T> {
     channel: &'a Shared<T>,
-    /// The seat, while the call waits.
-    seat: Option<Arc<Seat<T>>>,
+    /// The place in the queue, while the call waits.
+    place: Option<usize>,
     admission: Admission,
 }
 
 impl<'a, T> RecvFuture<'a, T> {
     pub(super) fn new(channel: &'a Shared<T>) -> Self {
-        Self { channel, seat: None, admission: Admission::default() }
+        Self { channel, place: None, admission: Admission::default() }
     }
 }
 
@@ -140,40 +136,23 @@ impl<T> Future for RecvFuture<'_, T> {
     #[inline]
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
         ready!(self.admission.poll(context.waker()));
-        poll_recv(self.channel, &mut self.seat, context.waker())
-    }
-}
-
-/// Polls a receive, whose seat is `waiting` between polls.
-#[inline]
-pub(super) fn poll_recv<T>(
-    channel: &Shared<T>,
-    waiting: &mut Option<Arc<Seat<T>>>,
-    waker: &Waker,
-) -> Poll<Result<T, Closed>> {
-    loop {
-        let mut notified = None;
-        if let Some(seat) = waiting {
-            let (_, outcome) = ready!(seat.waiter().poll(waker));
-            let seat = waiting.take().expect("the call has waited");
-            if outcome != Outcome::Notified {
-                return Poll::Ready(channel.finish_recv(&seat, outcome));
-            }
-            notified = Some(seat);
-        }
-
-        match channel.recv_or_join(notified.as_deref().map_or(Wait::Future, Wait::Notified))? {
-            Received::Value(value) => return Poll::Ready(Ok(value)),
-            Received::Waits(seat) => *waiting = Some(seat),
-        }
+        let (channel, mut value) = (self.channel, None);
+        _ = ready!(channel.poll(
+            Side::Receive,
+            &mut value,
+            &mut self.place,
+            context.waker(),
+            false
+        ));
+        Poll::Ready(value.ok_or(Closed))
     }
 }
 
 impl<T> Drop for RecvFuture<'_, T> {
     #[inline]
     fn drop(&mut self) {
-        if let Some(seat) = &self.seat {
-            self.channel.cancel_recv(seat);
+        if let Some(place) = self.place {
+            self.channel.cancel(Side::Receive, place);
         }
     }
 }
