@@ -53,8 +53,8 @@ pub use backend::{
     wake_one, yield_now,
 };
 pub(crate) use backend::{
-    OnceLock, Thread, ThreadId, has_room, local, note, note_task, random_below, set_local,
-    thread_id, usual_stack, with_room,
+    Thread, ThreadId, has_room, local, note, note_task, random_below, set_local, thread_id,
+    usual_stack, with_room,
 };
 pub use std::sync::atomic::Ordering;
 pub(crate) use waiting::{retry, spin_then_wait, spin_until, waits};

@@ -25,7 +25,6 @@ use crate::channel::Note;
 #[cfg(test)]
 pub use super::pauses::{spin_loop, yield_now};
 pub(crate) use stack::{has_room, usual_stack, with_room};
-pub(crate) use std::sync::OnceLock;
 pub use std::sync::atomic::{AtomicPtr, AtomicU32, AtomicU64, fence};
 #[cfg(not(test))]
 pub use std::{hint::spin_loop, thread::yield_now};

@@ -12,7 +12,7 @@ use proptest::sample::select;
 use super::mapping::{Call, WaitGroupAlgorithm, WaitGroupMapping};
 use crate::threads::{
     Algorithm, Atomic, Check, Compared, Group, Loom, Plain, Runtime, Samples, Scenario, Shuttle,
-    Std, Survivor, System, TIMEOUT, Tell,
+    Std, System, TIMEOUT, Tell,
 };
 
 use Call::{AsyncWait, TimedWait, Wait, Work};
@@ -31,10 +31,6 @@ impl Algorithm for WaitGroupAlgorithm {
     const CALLS: &'static [Call] = &[Work, Wait, TimedWait];
     const STALLED_CASES: u32 = 3;
     const SOURCE: &'static str = "lock/wait_group.rs";
-    const SURVIVORS: &'static [Survivor] = &[(
-        "AcqRel of working.fetch_add in wait_async, lock/wait_group.rs, made Acquire",
-        "it pairs with a fence of std's, which loom does not see",
-    )];
 
     fn groups(quick: bool) -> Vec<Group<Self>> {
         let rounds = vec![
@@ -59,7 +55,6 @@ impl Algorithm for WaitGroupAlgorithm {
         vec![Samples::new("2 to 4 threads, 1 to 4 calls each", scenarios)]
     }
 
-    /// The surviving ordering passes every execution, so the preemptions are bounded.
     fn weakened_in() -> Vec<Group<Self>> {
         let scenarios = vec![
             Scenario::new([&[Work], &[Wait]]),
