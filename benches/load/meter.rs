@@ -127,7 +127,7 @@ pub fn run(threads: Vec<Thread<'_>>) -> Figures {
 }
 
 /// Returns the CPU time that all threads of this process have used, in user and kernel mode.
-fn cpu_time() -> Duration {
+pub fn cpu_time() -> Duration {
     clock_gettime(ClockId::ProcessCPUTime).try_into().expect("a CPU time is not negative")
 }
 

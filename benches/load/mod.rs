@@ -31,7 +31,7 @@ use std::env;
 
 use criterion::Bencher;
 use machine::Machine;
-pub use meter::{Figures, Meter, Thread, run, run_each, work};
+pub use meter::{Figures, Meter, Thread, cpu_time, run, run_each, work};
 
 /// The least number of rounds. There may be more, so that each subject goes first equally often.
 const LEAST_ROUNDS: usize = 5;

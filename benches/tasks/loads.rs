@@ -3,15 +3,17 @@
 
 use std::hint::black_box;
 use std::pin::Pin;
+use std::sync::Mutex;
 use std::time::{Duration, Instant};
 use std::{array, fs, mem};
 
 use bisim::task::block_on;
+use bisim_benches::load::cpu_time;
 
 use crate::subjects::Subject;
 
 /// The names of the loads. The number after a slash is the capacity of the channels.
-pub(crate) const NAMES: [&str; 17] = [
+pub(crate) const NAMES: [&str; 21] = [
     "ping-pong/0",
     "ping-pong/1",
     "chain/0",
@@ -28,23 +30,32 @@ pub(crate) const NAMES: [&str; 17] = [
     "pairs/1",
     "requests/64",
     "timeouts/1",
+    "pool/64",
+    "pipeline/64",
+    "deadlines/64",
+    "sleeps",
     "memory/1",
 ];
 
-/// Runs a load in a task. Returns its cost, or `None` if the subject's channel does not suit it.
-pub(crate) fn measure<S: Subject>(name: &str) -> Option<f64> {
+/// The time that each request of a load has taken, or by which each sleep was late.
+static LATENCIES: Mutex<Vec<Duration>> = Mutex::new(Vec::new());
+
+/// Runs a load in a task, and prints the elapsed time and the CPU time of one operation, and the
+/// 99th percentile of the latencies if it has any. Prints nothing if the subject does not suit it.
+pub(crate) fn measure<S: Subject>(name: &str) {
     let (load, capacity) = name.split_once('/').unwrap_or((name, "1"));
-    let (load, capacity) = (load.to_owned(), capacity.parse().ok()?);
-    if !S::IS_LIKE_GO && (capacity == 0 || load == "4-to-4") {
-        return None;
-    }
-    if load == "memory" {
-        return Some(block_on(S::spawn(memory::<S>(capacity))) as f64);
+    let (load, capacity) = (load.to_owned(), capacity.parse().expect("a capacity is a number"));
+    match load.as_str() {
+        _ if capacity == 0 && !S::HAS_RENDEZVOUS => return,
+        "4-to-4" | "pool" if !S::CAN_SHARE_RECEIVER => return,
+        "sleeps" if !S::HAS_TIMERS => return,
+        "memory" => return println!("{0} {0}", block_on(S::spawn(memory::<S>(capacity)))),
+        _ => {}
     }
 
     // The task reads the clock, as Go's main goroutine does.
-    let picoseconds = block_on(S::spawn(async move {
-        let start = Instant::now();
+    block_on(S::spawn(async move {
+        let (start, cpu_at_start) = (Instant::now(), cpu_time());
         let operations = match load.as_str() {
             "ping-pong" => ping_pong::<S, false>(capacity, 300_000).await,
             "chain" => chain::<S>(capacity).await,
@@ -58,14 +69,38 @@ pub(crate) fn measure<S: Subject>(name: &str) -> Option<f64> {
             }
             "requests" => requests::<S>(capacity).await,
             "timeouts" => ping_pong::<S, true>(capacity, 100_000).await,
+            "pool" => timed_requests::<S, false>(capacity, 8, 1_000).await,
+            "pipeline" => pipeline::<S>(capacity).await,
+            "deadlines" => timed_requests::<S, true>(capacity, 1, 0).await,
+            "sleeps" => sum((0..10_000).map(|task| S::spawn(sleeps::<S>(task)))).await,
             _ => {
                 assert_eq!(tree::<S>(0, 1_000_000).await, 499_999_500_000);
                 1_111_111
             }
         };
-        start.elapsed().as_nanos() as u64 * 1_000 / operations
+        for time in [start.elapsed(), cpu_time() - cpu_at_start] {
+            println!("{}", time.as_nanos() as f64 / operations as f64);
+        }
+        operations
     }));
-    Some(picoseconds as f64 / 1e3)
+
+    let mut latencies = LATENCIES.lock().expect("no load panics");
+    latencies.sort_unstable();
+    if let Some(latency) = latencies.get(latencies.len() * 99 / 100) {
+        println!("{}", latency.as_secs_f64() * 1e6);
+    }
+}
+
+/// Adds the latencies of one task to [`LATENCIES`], and returns their number.
+fn record(latencies: &[Duration]) -> u64 {
+    LATENCIES.lock().expect("no load panics").extend(latencies);
+    latencies.len() as u64
+}
+
+/// Does `work` multiplications.
+fn compute(value: u64, work: u64) {
+    let step = |it: u64, _| black_box(it.wrapping_mul(0x5851_f42d_4c95_7f2d).wrapping_add(1));
+    (0..work).fold(value, step);
 }
 
 /// Starts all `tasks`, and then adds up their results.
@@ -152,10 +187,6 @@ async fn sieve<S: Subject>(capacity: usize) -> u64 {
 /// Senders and receivers share one channel. Both do `work` multiplications for each value.
 async fn flow<S: Subject>(tasks: [u64; 2], capacity: usize, values: u64, work: u64) -> u64 {
     let [senders, receivers] = tasks;
-    let compute = move |value: u64| {
-        let step = |it: u64, _| black_box(it.wrapping_mul(0x5851_f42d_4c95_7f2d).wrapping_add(1));
-        (0..work).fold(value, step)
-    };
     let (sender, receiver) = S::channel(capacity);
     let mut ends = Vec::from_iter((1..receivers).map(|_| S::share(&receiver)));
     ends.push(receiver);
@@ -163,7 +194,7 @@ async fn flow<S: Subject>(tasks: [u64; 2], capacity: usize, values: u64, work: u
         S::spawn(async move {
             let mut sum = 0;
             while let Some(value) = S::recv(&mut from).await {
-                compute(value);
+                compute(value, work);
                 sum += value;
             }
             sum
@@ -173,7 +204,7 @@ async fn flow<S: Subject>(tasks: [u64; 2], capacity: usize, values: u64, work: u
     for to in vec![sender; senders as usize] {
         drop(S::spawn(async move {
             for value in 0..values {
-                compute(value);
+                compute(value, work);
                 S::send(&to, value).await;
             }
             0
@@ -235,6 +266,74 @@ async fn requests<S: Subject>(capacity: usize) -> u64 {
         REQUESTS
     };
     sum(vec![server; 100].into_iter().map(client).map(S::spawn)).await
+}
+
+/// Like [`requests`], with a pool of `workers` that do `work` multiplications for each request.
+/// If `HAS_DEADLINE`, a client selects on the reply, a `done` signal and a new timeout.
+async fn timed_requests<S: Subject, const HAS_DEADLINE: bool>(
+    capacity: usize,
+    workers: u64,
+    work: u64,
+) -> u64 {
+    let (server, requests) = S::channel::<(u64, S::Sender<u64>)>(capacity);
+    let mut ends = Vec::from_iter((1..workers).map(|_| S::share(&requests)));
+    ends.push(requests);
+    for mut requests in ends {
+        drop(S::spawn(async move {
+            while let Some((value, client)) = S::recv(&mut requests).await {
+                compute(value, work);
+                S::send(&client, value + 1).await;
+            }
+            0
+        }));
+    }
+    let client = |server| async move {
+        let mut latencies = Vec::new();
+        for value in 0..3_000 {
+            let (start, (client, mut reply)) = (Instant::now(), S::channel(1));
+            S::send(&server, (value, client)).await;
+            let reply = match HAS_DEADLINE {
+                true => S::recv_unless_done(&mut reply, Duration::from_mins(1)).await,
+                false => S::recv(&mut reply).await,
+            };
+            assert_eq!(reply, Some(value + 1));
+            latencies.push(start.elapsed());
+        }
+        record(&latencies)
+    };
+    sum(vec![server; 100].into_iter().map(client).map(S::spawn)).await
+}
+
+/// Values pass through eight stages, each of which adds 1.
+async fn pipeline<S: Subject>(capacity: usize) -> u64 {
+    const STAGES: u64 = 8;
+    const VALUES: u64 = 300_000;
+    let (first, mut last) = S::channel(capacity);
+    for _ in 0..STAGES {
+        let (to, next) = S::channel(capacity);
+        stage::<S>(mem::replace(&mut last, next), to, |value| Some(value + 1));
+    }
+    drop(S::spawn(async move {
+        for value in 0..VALUES {
+            S::send(&first, value).await;
+        }
+        0
+    }));
+    for value in 0..VALUES {
+        assert_eq!(S::recv(&mut last).await, Some(value + STAGES));
+    }
+    VALUES
+}
+
+/// Sleeps a hundred times, for 1 to 79 ms. Ten thousand such tasks make 250,000 sleeps a second.
+async fn sleeps<S: Subject>(task: u64) -> u64 {
+    let mut latencies = Vec::with_capacity(100);
+    for round in 0..100 {
+        let (start, delay) = (Instant::now(), Duration::from_millis(1 + (task + 31 * round) % 79));
+        S::sleep(delay).await;
+        latencies.push(start.elapsed().checked_sub(delay).expect("no sleep ends early"));
+    }
+    record(&latencies)
 }
 
 /// Returns the resident bytes of a task that waits on a channel of its own. It needs Linux.

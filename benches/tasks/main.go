@@ -1,25 +1,34 @@
-// This program runs one load of loads.rs in Go, and prints its cost.
+// This program runs one load of loads.rs in Go, and prints the same figures.
 package main
 
 import (
 	"fmt"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
+)
+
+var (
+	latencies     []time.Duration
+	latenciesLock sync.Mutex
+	done          = make(chan struct{})
 )
 
 func main() {
 	load, number, _ := strings.Cut(os.Args[1], "/")
 	capacity, _ := strconv.Atoi(number)
 	if load == "memory" {
-		fmt.Println(memory(capacity))
+		bytes := memory(capacity)
+		fmt.Println(bytes, bytes)
 		return
 	}
 
-	start := time.Now()
+	start, cpuAtStart := time.Now(), cpuTime()
 	var operations uint64
 	switch load {
 	case "ping-pong":
@@ -42,11 +51,39 @@ func main() {
 		operations = requests(capacity)
 	case "timeouts":
 		operations = pingPong(capacity, 100_000, true)
+	case "pool":
+		operations = timedRequests(capacity, 8, 1000, false)
+	case "pipeline":
+		operations = pipeline(capacity)
+	case "deadlines":
+		operations = timedRequests(capacity, 1, 0, true)
+	case "sleeps":
+		var tasks atomic.Uint64
+		operations = sum(10_000, func() uint64 { return sleeps(tasks.Add(1) - 1) })
 	default:
 		check(tree(0, 1_000_000) == 499_999_500_000)
 		operations = 1_111_111
 	}
-	fmt.Println(float64(time.Since(start).Nanoseconds()) / float64(operations))
+	for _, spent := range []time.Duration{time.Since(start), cpuTime() - cpuAtStart} {
+		fmt.Println(float64(spent.Nanoseconds()) / float64(operations))
+	}
+	if len(latencies) > 0 {
+		slices.Sort(latencies)
+		fmt.Println(latencies[len(latencies)*99/100].Seconds() * 1e6)
+	}
+}
+
+func cpuTime() time.Duration {
+	var usage syscall.Rusage
+	check(syscall.Getrusage(syscall.RUSAGE_SELF, &usage) == nil)
+	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
+}
+
+func record(own []time.Duration) uint64 {
+	latenciesLock.Lock()
+	defer latenciesLock.Unlock()
+	latencies = append(latencies, own...)
+	return uint64(len(own))
 }
 
 func check(isRight bool) {
@@ -196,12 +233,13 @@ func tree(first, size uint64) (total uint64) {
 	return total
 }
 
+type request struct {
+	value uint64
+	reply chan uint64
+}
+
 func requests(capacity int) uint64 {
 	const each = 3000
-	type request struct {
-		value uint64
-		reply chan uint64
-	}
 	server := make(chan request, capacity)
 	go func() {
 		for request := range server {
@@ -216,6 +254,74 @@ func requests(capacity int) uint64 {
 		}
 		return each
 	})
+}
+
+func timedRequests(capacity, workers int, work uint64, hasDeadline bool) uint64 {
+	server := make(chan request, capacity)
+	for range workers {
+		go func() {
+			for request := range server {
+				compute(request.value, work)
+				request.reply <- request.value + 1
+			}
+		}()
+	}
+	return sum(100, func() uint64 {
+		var own []time.Duration
+		for value := range uint64(3000) {
+			start, replies := time.Now(), make(chan uint64, 1)
+			server <- request{value, replies}
+			var reply uint64
+			if hasDeadline {
+				select {
+				case reply = <-replies:
+				case <-done:
+				case <-time.After(time.Minute):
+				}
+			} else {
+				reply = <-replies
+			}
+			check(reply == value+1)
+			own = append(own, time.Since(start))
+		}
+		return record(own)
+	})
+}
+
+func pipeline(capacity int) uint64 {
+	const stages, values = 8, 300_000
+	first := make(chan uint64, capacity)
+	last := first
+	for range stages {
+		from, to := last, make(chan uint64, capacity)
+		go func() {
+			for value := range from {
+				to <- value + 1
+			}
+		}()
+		last = to
+	}
+	go func() {
+		for value := range uint64(values) {
+			first <- value
+		}
+	}()
+	for value := range uint64(values) {
+		check(<-last == value+stages)
+	}
+	return values
+}
+
+func sleeps(task uint64) uint64 {
+	own := make([]time.Duration, 0, 100)
+	for round := range uint64(100) {
+		start, delay := time.Now(), time.Duration(1+(task+31*round)%79)*time.Millisecond
+		time.Sleep(delay)
+		late := time.Since(start) - delay
+		check(late >= 0)
+		own = append(own, late)
+	}
+	return record(own)
 }
 
 func memory(capacity int) uint64 {

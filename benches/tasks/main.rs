@@ -1,4 +1,5 @@
-//! Tasks and their channels, beside Go, tokio with its own channel, and tokio with kanal's.
+//! Tasks and their channels, beside Go, tokio with its own channel, and tokio with kanal's and
+//! crossfire's.
 //!
 //! ```sh
 //! cargo bench -p bisim-benches --bench tasks -- sieve
@@ -9,7 +10,9 @@
 //! turns. `loads.rs` has the loads, and `main.go` the same ones in Go, which must be installed.
 //!
 //! A row has each subject's median cost: the nanoseconds of one operation, or the resident bytes of
-//! one task. A ratio divides a peer's cost by ours in the same round.
+//! one task. A ratio divides a peer's cost by ours in the same round. The cost of `sleeps` is the
+//! CPU time of the process, and with `--cpu` that of every load is. The last column has the median
+//! 99th percentile of the time that a request takes, or by which a sleep is late.
 
 mod loads;
 mod subjects;
@@ -18,10 +21,10 @@ use std::env;
 use std::process::{Command, ExitCode};
 
 use bisim_benches::load::{is_selected, print_table, quartile};
-use subjects::{Bisim, Kanal, Tokio};
+use subjects::{Bisim, Crossfire, Kanal, Tokio};
 
-const SUBJECTS: [&str; 4] = ["bisim", "Go", "tokio", "kanal"];
-/// The argument with which this program runs one load of one subject, and prints its cost.
+const SUBJECTS: [&str; 5] = ["bisim", "Go", "tokio", "kanal", "crossfire"];
+/// The argument with which this program runs one load of one subject, and prints its figures.
 const RUN: &str = "--run";
 const GO_PROGRAM: &str = concat!(env!("CARGO_TARGET_TMPDIR"), "/go-tasks");
 
@@ -29,12 +32,12 @@ fn main() -> ExitCode {
     if let [_, flag, subject, load] = &Vec::from_iter(env::args())[..]
         && flag == RUN
     {
-        let cost = match subject.as_str() {
+        match subject.as_str() {
             "bisim" => loads::measure::<Bisim>(load),
             "tokio" => loads::measure::<Tokio>(load),
-            _ => loads::measure::<Kanal>(load),
-        };
-        cost.inspect(|cost| println!("{cost}"));
+            "kanal" => loads::measure::<Kanal>(load),
+            _ => loads::measure::<Crossfire>(load),
+        }
         return ExitCode::SUCCESS;
     }
 
@@ -49,7 +52,7 @@ fn main() -> ExitCode {
         eprintln!("no load is selected: write a part of one of {}", loads::NAMES.join(", "));
     }
     let heading = format!("tasks: {}", SUBJECTS.join(" / "));
-    let columns = ["ns or bytes", "quartiles of our ratio to each peer"];
+    let columns = ["ns or bytes", "quartiles of our ratio to each peer", "99th percentile, µs"];
     print_table(&heading, &columns, selected.into_iter().map(row));
     ExitCode::SUCCESS
 }
@@ -57,10 +60,14 @@ fn main() -> ExitCode {
 /// Runs `load` in rounds, each of which begins with another subject, and formats its row.
 fn row(load: &str) -> String {
     let rounds = if env::args().any(|word| word == "--quick") { 1 } else { 2 * SUBJECTS.len() };
-    let mut costs = SUBJECTS.map(|_| Vec::new());
+    let is_by_cpu = load == "sleeps" || env::args().any(|word| word == "--cpu");
+    let [mut costs, mut tails] = [(); 2].map(|()| SUBJECTS.map(|_| Vec::new()));
     for round in 0..rounds {
         for subject in (round..round + SUBJECTS.len()).map(|turn| turn % SUBJECTS.len()) {
-            costs[subject].extend(run(SUBJECTS[subject], load));
+            if let [elapsed, cpu, ref tail @ ..] = run(SUBJECTS[subject], load)[..] {
+                costs[subject].push(if is_by_cpu { cpu } else { elapsed });
+                tails[subject].extend(tail);
+            }
         }
     }
 
@@ -69,11 +76,12 @@ fn row(load: &str) -> String {
         [1, 2, 3].map(|number| quartile(ratios.clone(), number)).join(" ")
     };
     let ratios = Vec::from_iter(costs[1..].iter().map(quartiles)).join(" / ");
-    format!("{load} | {} | {ratios}", costs.map(|costs| quartile(costs, 2)).join(" / "))
+    let [costs, tails] = [costs, tails].map(|all| all.map(|one| quartile(one, 2)).join(" / "));
+    format!("{load} | {costs} | {ratios} | {tails}")
 }
 
-/// Returns the cost of `load` in a new process, or `None` if the subject cannot run it.
-fn run(subject: &str, load: &str) -> Option<f64> {
+/// Runs `load` in a new process, and returns the figures that [`loads::measure`] describes.
+fn run(subject: &str, load: &str) -> Vec<f64> {
     let this = env::current_exe().expect("the benchmark can start copies of itself");
     let output = match subject {
         "Go" => Command::new(GO_PROGRAM).arg(load).output(),
@@ -81,5 +89,6 @@ fn run(subject: &str, load: &str) -> Option<f64> {
     };
     let output = output.expect("the program was just built");
     assert!(output.status.success(), "{subject}: {}", String::from_utf8_lossy(&output.stderr));
-    String::from_utf8_lossy(&output.stdout).trim().parse().ok()
+    let figures = String::from_utf8_lossy(&output.stdout);
+    figures.split_whitespace().map(|word| word.parse().expect("a figure is a number")).collect()
 }
