@@ -97,10 +97,11 @@ fn record(latencies: &[Duration]) -> u64 {
     latencies.len() as u64
 }
 
-/// Does `work` multiplications.
+/// Does `work` multiplications, in registers as Go does. A `black_box` in each step would add a store
+/// and a load, which doubles the time on some processors.
 fn compute(value: u64, work: u64) {
-    let step = |it: u64, _| black_box(it.wrapping_mul(0x5851_f42d_4c95_7f2d).wrapping_add(1));
-    (0..work).fold(value, step);
+    let factor = black_box(0x5851_f42d_4c95_7f2d);
+    black_box((0..work).fold(value, |it, _| it.wrapping_mul(factor).wrapping_add(1)));
 }
 
 /// Starts all `tasks`, and then adds up their results.
