@@ -5,7 +5,8 @@ use std::time::Duration;
 
 use crate::lock::{Condvar, Mutex, MutexGuard};
 use crate::scheduler::{TimerKey, TimingWheel};
-use crate::sync;
+use crate::sync::Ordering::Relaxed;
+use crate::sync::{self, AtomicU64};
 
 /// The most timers that expire in one critical section.
 const BATCH: usize = 64;
@@ -27,6 +28,8 @@ pub(super) trait Clock {
 pub(super) struct TimerQueue<T> {
     state: Mutex<State<T>>,
     has_earlier_timer: Condvar,
+    /// The waiting thread's latest reading of the clock, as a tick. It orders no memory.
+    latest_tick: AtomicU64,
 }
 
 struct State<T> {
@@ -41,7 +44,8 @@ impl<T> TimerQueue<T> {
         /// Creates an empty queue.
         pub(super) fn new() -> Self {
             let state = State { wheel: TimingWheel::new(), asleep_until: AWAKE };
-            Self { state: Mutex::new(state), has_earlier_timer: Condvar::new() }
+            let latest_tick = AtomicU64::new(0);
+            Self { state: Mutex::new(state), has_earlier_timer: Condvar::new(), latest_tick }
         }
     }
 
@@ -64,12 +68,19 @@ impl<T> TimerQueue<T> {
         self.state.lock().wheel.cancel(key)
     }
 
+    /// Returns whether the waiting thread has seen `deadline` pass. This is cheaper than a reading
+    /// of the clock.
+    pub(super) fn has_reached(&self, deadline: Duration) -> bool {
+        deadline <= Duration::from_millis(self.latest_tick.load(Relaxed))
+    }
+
     /// Blocks until a timer has expired, and moves a batch of expired ones to the empty `batch`.
     /// Only one thread may call this.
     pub(super) fn wait_for_expired(&self, clock: &impl Clock, batch: &mut Vec<T>) {
         let mut state = self.state.lock();
         loop {
             let now = tick_at(clock.now());
+            self.latest_tick.store(now, Relaxed);
             batch.extend(from_fn(|| state.wheel.pop(now)).take(BATCH));
             if !batch.is_empty() {
                 return;

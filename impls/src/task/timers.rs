@@ -1,6 +1,7 @@
 //! `sleep`, `after` and `every`, and the thread that serves them.
 
 use std::future::poll_fn;
+use std::mem;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, OnceLock, Weak};
 use std::task::{Poll, Waker, ready};
@@ -25,8 +26,11 @@ pub fn sleep(delay: Duration) -> impl Future<Output = ()> + Send {
     poll_fn(move |context| {
         let waker = context.waker();
         ready!(admission.poll(waker));
-        if clock().now() >= deadline {
-            pending = None;
+        if TIMERS.has_reached(deadline) || clock().now() >= deadline {
+            if let Some((timer, _)) = pending.take() {
+                // The timer has expired or is about to, so a cancel would only take the lock.
+                mem::forget(timer);
+            }
             return Poll::Ready(());
         }
         if pending.as_ref().is_none_or(|(_, earlier)| !earlier.will_wake(waker)) {

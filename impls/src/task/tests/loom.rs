@@ -55,6 +55,7 @@ fn expire_until(queue: &TimerQueue<Duration>, last: Duration) -> Vec<Duration> {
         let mut batch = Vec::new();
         queue.wait_for_expired(&clock, &mut batch);
         assert!(batch.iter().all(|deadline| *deadline <= clock.now()), "a timer is early");
+        assert_eq!(queue.has_reached(SECOND), SECOND <= clock.now());
         all.append(&mut batch);
     }
     all
