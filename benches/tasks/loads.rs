@@ -97,8 +97,8 @@ fn record(latencies: &[Duration]) -> u64 {
     latencies.len() as u64
 }
 
-/// Does `work` multiplications, in registers as Go does. A `black_box` in each step would add a store
-/// and a load, which doubles the time on some processors.
+/// Does `work` multiplications, in registers as Go does. A `black_box` in each step would add a
+/// store and a load, which doubles the time on some processors.
 fn compute(value: u64, work: u64) {
     let factor = black_box(0x5851_f42d_4c95_7f2d);
     black_box((0..work).fold(value, |it, _| it.wrapping_mul(factor).wrapping_add(1)));

@@ -28,8 +28,8 @@ pub enum Call {
 #[derive(Clone, Copy, Debug)]
 pub struct WaitGroupAlgorithm;
 
-/// The mapping from `impls/src/lock/wait_group.rs` to `models/src/lock/wait_group.rs`: the first word
-/// is the count, and the futex's queue is the set of threads that are `Sleeping`.
+/// The mapping from `impls/src/lock/wait_group.rs` to `models/src/lock/wait_group.rs`: the first
+/// word is the count, and the futex's queue is the set of threads that are `Sleeping`.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct WaitGroupMapping;
 
