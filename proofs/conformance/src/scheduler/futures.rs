@@ -2,31 +2,17 @@
 
 use std::mem::take;
 use std::pin::Pin;
-use std::ptr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::task::{self, Context, Waker};
 use std::time::Duration;
 
-use super::world::World;
-use super::{Name, Object, Wake, What, sleep, switch, with};
+use super::world::{Alarm, World};
+use super::{Wake, What, sleep, switch, with};
 
 /// The number of polls without a call or a return after which no future changes its waker. A
 /// change could end a busy loop that goes on in a real program.
 const SETTLED: usize = 8;
-
-/// The target of a waker. It wakes the threads whose call was last polled with that waker.
-pub(super) struct Alarm {
-    /// The thread that it was made for, or `None` if threads share it.
-    owner: Option<Name>,
-    is_woken_from_outside: Arc<AtomicBool>,
-}
-
-impl Alarm {
-    fn object(&self) -> Object {
-        Object::Waker(ptr::from_ref(self).addr())
-    }
-}
 
 impl task::Wake for Alarm {
     // No other thread may run here, because the code may hold one of std's locks.
