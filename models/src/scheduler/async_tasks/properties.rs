@@ -84,12 +84,15 @@ fn polls_return(name: &'static str, first: u8) -> Fairness<AsyncTasks> {
 pub(super) fn temporal(model: &AsyncTasks) -> Vec<TemporalProperty<AsyncTasks>> {
     let (tasks, workers, scheduling) = (model.tasks.into(), model.workers.into(), scheduling());
     let fair = scheduling.clone().and(polls_return("the end of each poll", 0));
-    let blocking = scheduling.and(polls_return("the end of each poll, except on worker 0", 1));
+    // The workers are alike, so the last one stands for any that stays free.
+    let free = model.workers - 1;
+    let blocking = scheduling.and(polls_return("the end of each poll on the last worker", free));
 
     let is_woken = |_: &_, state: &State, t: usize| state.tasks[t].needs_poll;
     let is_served = |_: &_, state: &State, t: usize| !state.tasks[t].needs_poll;
-    let is_served_or_blocks = |_: &_, state: &State, t: usize| {
-        !state.tasks[t].needs_poll || state.workers[0].pc == Pc::Polling(t as u8)
+    let is_served_or_blocks = move |_: &_, state: &State, t: usize| {
+        let mut others = state.workers[..free.into()].iter();
+        !state.tasks[t].needs_poll || others.any(|worker| worker.pc == Pc::Polling(t as u8))
     };
     let rests = |_: &_, state: &State, w: usize| {
         let has_work = (0..).zip(&state.tasks).any(|(t, _)| state.has_job(t));
