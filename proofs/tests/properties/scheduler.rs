@@ -70,7 +70,8 @@
 //! - Tests: `async_tasks::explored`, `async_tasks::interleaved`, `async_tasks::sampled`,
 //!   `async_tasks::mutants`
 //! - Model: `models/src/scheduler/async_tasks.rs`
-//! - Code: `impls/src/scheduler/executor/cell.rs`, `impls/src/scheduler/executor/run_queues.rs`
+//! - Code: `impls/src/scheduler/executor/tasks/task.rs`,
+//!   `impls/src/scheduler/executor/tasks/run_queues.rs`
 //! - Property: `sampled` in `proofs/conformance/src/threads/sample.rs`
 //! - Generator: `sampled` in `proofs/src/scheduler/async_tasks/scenarios.rs`
 //! - Cases: 1 to 3 workers, 1 to 4 tasks that wait, yield, block and spin; and others. proptest

@@ -1,18 +1,16 @@
 //! The state that the workers of an executor share.
 
-use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use super::injector::Injector;
 use super::job::JobRef;
 use super::latch::Latch;
 use super::queues::{Own, Queues};
-use super::registry::Registry;
-use super::run_queues::RunQueues;
 use super::sleepers::{Host, Sleepers};
+use super::tasks::Futures;
 use crate::scheduler::task::{Shutdown, as_runner};
 use crate::scheduler::timers::{Cleanup, Timers};
-use crate::sync::Ordering::{AcqRel, Acquire, Relaxed};
+use crate::sync::Ordering::Relaxed;
 use crate::sync::{AtomicU64, Thread, thread_id};
 
 /// The state that an executor's workers share: the job queues, the sleeping workers and the timers.
@@ -25,7 +23,8 @@ pub(super) struct Pool {
     pub(super) tasks: Queues,
     /// The queues of subtasks: the second closures of joins, and the tasks of a worker's scopes.
     pub(super) subtasks: Queues,
-    /// The jobs of expired timers. They never move to a deque, where newer tasks could bury them.
+    /// The jobs of expired timers, and of the woken futures that are in no worker's run queue. They
+    /// never move to a deque, where newer tasks could bury them.
     pub(super) due: Injector,
     pub(super) sleepers: Sleepers,
     pub(super) timers: Arc<Timers>,
@@ -37,11 +36,7 @@ pub(super) struct Pool {
     hosts: Box<[AtomicU64]>,
     /// The stack size of the pool's threads, in bytes.
     pub(super) stack: usize,
-    pub(super) run_queues: RunQueues,
-    pub(super) registry: Registry,
-    /// Whether a future was ever spawned. Until then no thread accesses the two fields above. loom
-    /// and shuttle do not see this flag, so a program without futures has no further step.
-    uses_futures: AtomicBool,
+    pub(super) futures: Futures,
 }
 
 impl Pool {
@@ -59,9 +54,7 @@ impl Pool {
             timer_helper: Mutex::new(None),
             hosts: (1..=workers as u64).map(AtomicU64::new).collect(),
             stack,
-            run_queues: RunQueues::new(workers),
-            registry: Registry::new(workers),
-            uses_futures: AtomicBool::new(false),
+            futures: Futures::new(workers),
         };
         (pool, own_tasks.into_iter().zip(own_subtasks))
     }
@@ -71,32 +64,9 @@ impl Pool {
         self.hosts.len()
     }
 
-    /// Records that a future is about to be spawned.
-    #[inline]
-    pub(super) fn note_future(&self) {
-        // Acquire and AcqRel: pair with `shut_down`. If that has missed the flag, the spawn sees
-        // that the executor is closed.
-        if !self.uses_futures.load(Acquire) {
-            self.uses_futures.swap(true, AcqRel);
-        }
-    }
-
-    /// Returns whether a future was ever spawned.
-    #[inline]
-    pub(super) fn uses_futures(&self) -> bool {
-        // Relaxed: the queue of a job publishes the flag along with that job. An idle worker reads
-        // it after a fence, which pairs with that of a run queue's notification.
-        self.uses_futures.load(Relaxed)
-    }
-
-    /// Returns whether a future has begun, and has not ended.
-    pub(super) fn has_futures(&self) -> bool {
-        self.uses_futures() && !self.registry.is_empty()
-    }
-
     /// Returns whether an idle worker would have a job to take, or run queues to watch.
     pub(super) fn has_jobs(&self) -> bool {
-        self.has_queued_jobs() || self.uses_futures() && self.run_queues.needs_watcher()
+        self.has_queued_jobs() || self.futures.needs_watcher()
     }
 
     /// Returns whether any queue but a run queue holds a job.
@@ -114,11 +84,8 @@ impl Pool {
         self.due.close();
         self.tasks.injector.close();
         self.sleepers.shut_down(how);
-        // AcqRel: pairs with `note_future`. Unlike a load, this reads the latest value.
-        if self.uses_futures.fetch_or(false, AcqRel) {
-            // The workers drop these futures instead of polling them.
-            self.registry.wake_all();
-        }
+        // The workers drop these futures instead of polling them.
+        self.futures.wake_all();
         match cleanup {
             Cleanup::Drop(keys) => {
                 keys.into_iter().for_each(|key| self.timers.drop_cancelled(key));

@@ -1,10 +1,8 @@
 //! The executor's worker threads.
 
 mod join;
-mod pace;
 #[cfg(all(test, not(any(model_loom, model_shuttle))))]
 mod tests;
-mod woken;
 
 use std::cell::Cell;
 use std::mem;
@@ -17,11 +15,10 @@ use super::job::{AbortOnUnwind, JobRef};
 use super::latch::Latch;
 use super::pool::Pool;
 use super::queues::{FAIRNESS, Own};
-use super::run_queues::Watched;
 use super::sleepers::Host;
+use super::tasks::Turns;
 use crate::scheduler::deque::Deque;
 use crate::sync;
-use woken::Turns;
 
 pub(super) use join::in_turn;
 
@@ -38,23 +35,17 @@ pub(super) struct Worker {
     looks: Cell<u32>,
     /// The number of subtasks nested on this worker's stack that were started out of turn.
     early: Cell<u32>,
-    /// Whether the last search found a due timer.
+    /// Whether the last search took its job from `Pool::due`.
     took_timer: Cell<bool>,
-    turns: Turns,
+    pub(super) turns: Turns,
 }
 
 impl Worker {
     pub(super) fn new(pool: Arc<Pool>, number: usize, tasks: Own, subtasks: Own) -> Self {
         let own_host = Host::MIN.saturating_add(number);
         let (host, looks, early) = (Cell::new(own_host), Cell::new(0), Cell::new(0));
-        let (took_timer, turns) = (Cell::new(false), Turns::new());
+        let (took_timer, turns) = (Cell::new(false), Turns::new(number));
         Self { pool, own_host, tasks, subtasks, host, looks, early, took_timer, turns }
-    }
-
-    /// Returns the number of this worker, starting at 0.
-    #[inline]
-    pub(super) fn number(&self) -> usize {
-        self.own_host.get() - 1
     }
 
     /// Returns the current thread's worker, or `None` if the thread is not a worker of `pool`.
@@ -95,30 +86,13 @@ impl Worker {
         let (pool, mut stolen) = (&*self.pool, None);
         while pool.sleepers.begin_work() {
             let saw_shutdown = self.work(stolen.take());
-            let has_jobs = |nap: Nap<'_>| pool.has_queued_jobs() || self.watch(nap, &mut stolen);
-            pool.sleepers.become_idle(saw_shutdown, || pool.has_futures(), has_jobs);
+            let has_jobs =
+                |nap: Nap<'_>| pool.has_queued_jobs() || self.turns.watch(pool, nap, &mut stolen);
+            pool.sleepers.become_idle(saw_shutdown, || pool.futures.is_any_pending(), has_jobs);
         }
         // SAFETY: the pointer may always be null.
         unsafe { sync::set_local(ptr::null()) };
         guard.disarm();
-    }
-
-    /// Watches the run queues if they need that. Returns whether the worker must stay awake, and
-    /// leaves the job that it has stolen, if any, in `stolen`.
-    fn watch(&self, nap: Nap<'_>, stolen: &mut Option<JobRef>) -> bool {
-        if !self.pool.uses_futures() {
-            return false;
-        }
-        let pace = &self.turns.pace;
-        match self.pool.run_queues.watch(self.number(), pace.batch(), || nap(pace.pause())) {
-            Watched::Nothing => return false,
-            Watched::Notified => {}
-            Watched::Stolen(job) => {
-                self.turns.note_theft();
-                *stolen = Some(job);
-            }
-        }
-        true
     }
 
     /// Runs jobs until there is none, beginning with the one that it has `stolen` as the watcher.
@@ -129,13 +103,13 @@ impl Worker {
             // Read the flag first: a search that follows the shutdown finds every accepted task.
             let saw_shutdown = self.pool.sleepers.is_shutting_down();
             let shutdown_begins = || !saw_shutdown && self.pool.sleepers.is_shutting_down();
-            let mut job = None;
-            if self.pool.uses_futures() {
-                job = stolen.take().or_else(|| self.find_in_turn()).or_else(|| self.find());
+            let mut job = stolen.take();
+            if job.is_none() && self.pool.futures.was_any_spawned() {
+                job = self.turns.find_in_turn(&self.pool, || self.find());
                 if job.is_none() {
                     // A theft may activate this worker's run queue, which then needs a watcher.
                     was_idle = true;
-                    job = self.steal_woken();
+                    job = self.turns.steal_woken(&self.pool);
                 }
             }
             let Some(job) = job.or_else(|| Self::search(|| self.find(), shutdown_begins)) else {

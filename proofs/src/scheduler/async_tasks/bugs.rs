@@ -3,9 +3,10 @@
 use bisim_models::common::{Disabled, Spec as _};
 use bisim_models::scheduler::async_tasks::{Action, AsyncTasks, Cell, End, Pc, Shutdown, State};
 
+use super::mapping::TasksAlgorithm;
 use super::scenarios::programs::Op::{Wait, Yield};
 use super::scenarios::programs::{OnLoom, Programs, Record, Variant};
-use super::scenarios::{TasksAlgorithm, abandoned, joined};
+use super::scenarios::{abandoned, joined};
 use crate::checker::step_with;
 use crate::evidence::{Bug, explored_at, known};
 use crate::threads::{Check, interleaved, relaxed};

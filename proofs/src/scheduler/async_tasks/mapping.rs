@@ -10,13 +10,24 @@ use bisim_models::scheduler::async_tasks::{Action, Cell, End, Pc, Shutdown, Stat
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::scenarios::TasksAlgorithm;
-use super::scenarios::programs::Call;
 use crate::report::{Reason, counted};
 use crate::threads::{At, Mapping, Observed, Step, same};
 
 /// The states of a cell, in the order of the code's values.
 const CELLS: [Cell; 3] = [Cell::Parked, Cell::Woken, Cell::Running];
+
+/// The conformance check of the executor's tasks against their model.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct TasksAlgorithm;
+
+/// A call of a client. One client spawns all tasks, in their order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) enum Call {
+    Spawn(u8),
+    Signal(u8),
+    Join(u8),
+    ShutDown,
+}
 
 /// A step of the executor, or of the future of a task.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]

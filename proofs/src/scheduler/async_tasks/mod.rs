@@ -21,10 +21,10 @@ pub(crate) fn target() -> Target {
         papers: &["The Rust standard library, `Future::poll` and `Waker::wake`"],
         files: &[
             "models/src/scheduler/async_tasks.rs",
-            "impls/src/scheduler/executor/cell.rs",
-            "impls/src/scheduler/executor/run_queues.rs",
+            "impls/src/scheduler/executor/tasks/task.rs",
+            "impls/src/scheduler/executor/tasks/run_queues.rs",
         ],
-        systems: vec![Threads::<scenarios::TasksAlgorithm>::boxed()],
+        systems: vec![Threads::<mapping::TasksAlgorithm>::boxed()],
         bugs: bugs::bugs(),
         ..Target::of::<AsyncTasks>("scheduler")
     }

@@ -2,14 +2,12 @@
 
 mod depth;
 mod destructors;
-mod futures;
 mod order;
 mod shutdown;
 mod sleep;
 mod stress;
 mod tasks;
 mod timers;
-mod turns;
 mod unwanted;
 pub(super) mod unwinding;
 mod waiting;

@@ -6,13 +6,18 @@ use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 use std::{fmt, mem};
 
-use super::Executor;
-use super::cell::{Cell, Join, Joint};
-use super::worker::Worker;
+use super::task::{JoinState, Joinable, Task};
 use crate::scheduler::block_on::block_on;
+use crate::scheduler::executor::Executor;
+use crate::scheduler::executor::pool::Pool;
+use crate::scheduler::executor::worker::Worker;
 use crate::scheduler::task::JoinError;
 use crate::sync::budget::Admission;
 use crate::sync::discard;
+
+/// The size, in bytes, above which a future gets an allocation of its own. Without optimization,
+/// each move on its way into the task would take that much of the stack.
+const LARGE_FUTURE: usize = 2048;
 
 impl Executor {
     /// Starts `future` as a task that holds no thread while it waits, as Go's `go` does. Inside a
@@ -44,7 +49,7 @@ impl Executor {
         F: Future<Output: Send> + Send + 'static,
     {
         assert!(self.workers() > 0, "a future needs a worker: create the executor with at least 1");
-        JoinHandle::new(Cell::spawn(&self.pool, future))
+        JoinHandle::spawn(&self.pool, future)
     }
 }
 
@@ -58,7 +63,7 @@ where
 {
     // SAFETY: the reference ends with this call.
     let pool = unsafe { Worker::of_any_pool() }.map_or_else(|| &default().pool, Worker::pool);
-    JoinHandle::new(Cell::spawn(pool, future))
+    JoinHandle::spawn(pool, future)
 }
 
 /// A handle to the output of a task. Another task can await it, and a thread can
@@ -80,7 +85,7 @@ where
 /// ```
 pub struct JoinHandle<R> {
     /// `None` once the handle has returned the outcome.
-    cell: Option<Arc<dyn Join<R>>>,
+    task: Option<Arc<dyn Joinable<R>>>,
     admission: Admission,
 }
 
@@ -89,13 +94,24 @@ impl<R> UnwindSafe for JoinHandle<R> {}
 impl<R> RefUnwindSafe for JoinHandle<R> {}
 
 impl<R> JoinHandle<R> {
-    fn new(cell: Arc<dyn Join<R>>) -> Self {
-        Self { cell: Some(cell), admission: Admission::default() }
+    fn spawn<F>(pool: &Arc<Pool>, future: F) -> Self
+    where
+        F: Future<Output = R> + Send + 'static,
+        R: Send + 'static,
+    {
+        let task: Arc<dyn Joinable<R>> = if const { size_of::<F>() > LARGE_FUTURE } {
+            Task::spawn(pool, Box::pin(future))
+        } else {
+            Task::spawn(pool, future)
+        };
+        Self { task: Some(task), admission: Admission::default() }
     }
 
     /// Returns whether the task has finished, panicked or been cancelled. Does not wait for it.
     pub fn is_finished(&self) -> bool {
-        self.cell.as_ref().is_none_or(|cell| !matches!(*cell.joint().lock(), Joint::Unfinished(_)))
+        self.task
+            .as_ref()
+            .is_none_or(|task| !matches!(*task.join_state().lock(), JoinState::Unfinished(_)))
     }
 
     /// Blocks this thread until the task has ended, and returns its output.
@@ -116,28 +132,28 @@ impl<R> Future for JoinHandle<R> {
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
         // After a shutdown each new task has ended at once, so a loop of spawns never waits.
         ready!(self.admission.poll(context.waker()));
-        let cell = self.cell.as_ref().expect("a finished handle must not be polled again");
+        let task = self.task.as_ref().expect("a finished handle must not be polled again");
         // A waker can run any code, so it is cloned and dropped outside the lock.
         let waker = context.waker().clone();
-        let mut joint = cell.joint().lock();
-        let after = match *joint {
-            Joint::Unfinished(_) => Joint::Unfinished(Some(waker)),
-            _ => Joint::Detached,
+        let mut join_state = task.join_state().lock();
+        let after = match *join_state {
+            JoinState::Unfinished(_) => JoinState::Unfinished(Some(waker)),
+            _ => JoinState::Detached,
         };
-        let before = mem::replace(&mut *joint, after);
-        drop(joint);
+        let before = mem::replace(&mut *join_state, after);
+        drop(join_state);
 
-        let Joint::Finished(outcome) = before else { return Poll::Pending };
-        self.cell = None;
+        let JoinState::Finished(outcome) = before else { return Poll::Pending };
+        self.task = None;
         Poll::Ready(outcome)
     }
 }
 
 impl<R> Drop for JoinHandle<R> {
     fn drop(&mut self) {
-        if let Some(cell) = &self.cell {
+        if let Some(task) = &self.task {
             // This may be the task's output, whose destructor may panic.
-            let before = mem::replace(&mut *cell.joint().lock(), Joint::Detached);
+            let before = mem::replace(&mut *task.join_state().lock(), JoinState::Detached);
             discard(before);
         }
     }

@@ -11,8 +11,8 @@ mod tests;
 use std::collections::VecDeque;
 use std::mem;
 
-use super::job::JobRef;
 use crate::lock::Mutex;
+use crate::scheduler::executor::job::JobRef;
 use crate::sync::Ordering::{Relaxed, SeqCst};
 use crate::sync::{self, AtomicU32, AtomicU64, Section, TaskStep, fence, note_task};
 
@@ -71,7 +71,7 @@ impl RunQueues {
     #[inline]
     pub(super) fn put(&self, owner: usize, job: JobRef, end: End) -> bool {
         let mut own = self.queues[owner].0.lock();
-        // A yield empties the slot too. It ends the streak, so the slot might never have a turn.
+        // A yield empties the slot too, so that the task there runs before the one that yields.
         if let Some(displaced) = own.slot.take() {
             own.queue.push_back(displaced);
         }

@@ -60,3 +60,24 @@ impl Pace {
         self.next_theft.get().is_none_or(Deadline::has_passed)
     }
 }
+
+#[cfg(all(test, not(any(model_loom, model_shuttle))))]
+#[test]
+fn a_thief_backs_off_while_it_waits_for_locks_and_then_recovers() {
+    let pace = Pace::new();
+    assert!(pace.note_end(), "the first theft needs no pause");
+    let batch_after_theft_with = |waits: u32| {
+        let start = Instant::now();
+        pace.note_theft();
+        pace.theft.update(|theft| theft.map(|(time, before)| (time, before.wrapping_sub(waits))));
+        let least = if waits == 0 { MIN_PAUSE } else { MAX_PAUSE.min(pace.pause() * 2) };
+        assert!(!pace.note_end() || start.elapsed() >= least, "the next theft is too early");
+        pace.batch()
+    };
+
+    // No run of this test takes long enough to excuse so many waits.
+    assert_eq!([u32::MAX; 7].map(batch_after_theft_with), [32, 16, 8, 4, 2, 1, 1]);
+    assert_eq!(pace.pause(), MAX_PAUSE);
+    assert_eq!([0; 7].map(batch_after_theft_with), [2, 4, 8, 16, 32, 64, 64]);
+    assert_eq!(pace.pause(), MIN_PAUSE);
+}

@@ -1,0 +1,4 @@
+//! Tasks on real threads.
+
+mod futures;
+mod turns;
