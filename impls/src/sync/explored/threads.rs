@@ -13,6 +13,10 @@ use explorer::thread::{self, JoinHandle};
 
 use crate::sync::probe;
 
+/// The size of a thread's stack: 1 MiB, which loom counts in words. Its own 32 KiB are too few for
+/// code that is not optimized.
+const STACK: usize = (1 << 20) / if cfg!(model_loom) { size_of::<usize>() } else { 1 };
+
 /// A handle to a spawned thread.
 #[derive(Debug)]
 pub(crate) struct Thread(JoinHandle<()>);
@@ -33,7 +37,7 @@ impl Thread {
             body();
             number.inspect(|_| probe::leave());
         };
-        Ok(Self(thread::spawn(body)))
+        thread::Builder::new().stack_size(STACK).spawn(body).map(Self)
     }
 
     /// Waits for the thread to finish, and ignores whether it panicked.
