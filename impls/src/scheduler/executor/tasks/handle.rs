@@ -85,7 +85,7 @@ where
 /// ```
 pub struct JoinHandle<R> {
     /// `None` once the handle has returned the outcome.
-    task: Option<Arc<dyn Joinable<R>>>,
+    pub(super) task: Option<Arc<dyn Joinable<R>>>,
     admission: Admission,
 }
 
