@@ -44,8 +44,8 @@ pub fn sleep(delay: Duration) -> impl Future<Output = ()> + Send {
 /// `time.After` does. Create it before a loop to limit the whole loop, or inside to limit a round.
 /// With a zero delay, the value is there at once.
 ///
-/// Closing the channel, or dropping its last receiver, stops the timer. Only one receiver gets the
-/// value, so close a channel of your own to stop several tasks.
+/// Dropping the last receiver stops the timer. So does a close, after which a receive is always
+/// ready. Only one receiver gets the value, so close a channel of your own to stop several tasks.
 ///
 /// # Panics
 /// Panics if the timer thread cannot be spawned.
@@ -64,7 +64,8 @@ pub fn after(delay: Duration) -> Receiver<()> {
 /// `time.Ticker` does. It buffers one value, so a slow receiver misses the others. A period below
 /// one millisecond counts as one.
 ///
-/// Closing the channel, or dropping its last receiver, stops the timer.
+/// Dropping the last receiver stops the timer. So does a close, after which a receive is always
+/// ready.
 ///
 /// ```
 /// use bisim::task::{block_on, every};
