@@ -9,7 +9,7 @@
 //! The folders `56434129-*` come from a run of release 0.1.18 without a second member. Each has a
 //! snapshot, a log after it, and no record of its state. `recorded` is such a folder with a record.
 //! So are the folders `eed5d30a-*` of release 0.2.0, whose snapshots `Node::stop` took at N = 10.
-//! The folders `version-1` and `ec854027-*` have another machine, and belong to
+//! The folders `version-1`, `ec854027-*` and `a7b86d2f-*` have another machine, and belong to
 //! `src/tests/deployments.rs`.
 //!
 //! `kv backup --folder` of release 0.1.2 wrote `a4f660c.backup` from the folder `raft`. That of

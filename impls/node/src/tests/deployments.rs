@@ -289,11 +289,13 @@ async fn the_version_survives_a_crash_and_an_editor_and_is_never_guessed() {
 }
 
 /// Never regenerate these folders. The only member of each applied 1 with version 0, and stopped.
-/// It then applied 2 and 3 with version 1, and was killed. Release 0.3.0 wrote `ec854027-*`, with a
-/// digest, and with a stop between 2 and 3.
+/// It then applied 2 and 3 with version 1, and was killed. Release 0.3.0 wrote `ec854027-*`, and
+/// 0.4.0 `a7b86d2f-*`, with a digest, and with a stop between 2 and 3.
 #[tokio::test]
 async fn a_stored_folder_keeps_its_version() {
-    for name in ["version-1", "ec854027-raft", "ec854027-zab", "ec854027-multi-paxos"] {
+    let of_release = |commit| ["raft", "zab", "multi-paxos"].map(|name| format!("{commit}-{name}"));
+    let names = ["ec854027", "a7b86d2f"].into_iter().flat_map(of_release);
+    for name in names.chain(["version-1".to_owned()]) {
         let mut fleet = Fleet::closed(Algorithm::Raft, 1);
         for file in fs::read_dir(format!("tests/format-1/{name}")).unwrap().flatten() {
             let copy = fleet.folders[0].path().join(file.file_name());
