@@ -28,8 +28,18 @@ pub(super) struct Injector {
 
 struct Queue {
     jobs: VecDeque<JobRef>,
+    /// The jobs of woken futures. They take turns with `jobs`, so that neither kind waits for a
+    /// backlog of the other.
+    woken: VecDeque<JobRef>,
+    is_turn_of_woken: bool,
     closed: bool,
     leftovers: Leftovers,
+}
+
+impl Queue {
+    fn len(&self) -> u64 {
+        (self.jobs.len() + self.woken.len()) as u64
+    }
 }
 
 /// A count of the stale jobs that a queue may hold: jobs whose task `Handle::join` has already
@@ -57,7 +67,13 @@ impl Leftovers {
 
 impl Injector {
     pub(super) fn new() -> Self {
-        let queue = Queue { jobs: VecDeque::new(), closed: false, leftovers: Leftovers::among(0) };
+        let queue = Queue {
+            jobs: VecDeque::new(),
+            woken: VecDeque::new(),
+            is_turn_of_woken: false,
+            closed: false,
+            leftovers: Leftovers::among(0),
+        };
         Self { queue: Mutex::new(queue), length: AtomicU64::new(0) }
     }
 
@@ -72,15 +88,15 @@ impl Injector {
         }
         note_task(TaskStep::Accept { task: job.address() });
         queue.jobs.push_back(job);
-        self.length.store(queue.jobs.len() as u64, Relaxed);
+        self.length.store(queue.len(), Relaxed);
         Ok(())
     }
 
     /// Appends the jobs of futures that were accepted earlier, even if the queue is closed.
     pub(super) fn push_woken(&self, jobs: impl IntoIterator<Item = JobRef>) {
         let mut queue = self.queue.lock();
-        queue.jobs.extend(jobs);
-        self.length.store(queue.jobs.len() as u64, Relaxed);
+        queue.woken.extend(jobs);
+        self.length.store(queue.len(), Relaxed);
     }
 
     /// Closes the queue, so that later pushes fail.
@@ -99,14 +115,17 @@ impl Injector {
         self.queue.lock().jobs.len()
     }
 
-    /// Removes and returns the oldest job.
+    /// Removes and returns the oldest job, or the oldest woken future if that has its turn.
     pub(super) fn pop(&self) -> Option<JobRef> {
         if self.is_empty() {
             return None;
         }
         let mut queue = self.queue.lock();
-        let job = queue.jobs.pop_front();
-        self.length.store(queue.jobs.len() as u64, Relaxed);
+        let takes_woken =
+            !queue.woken.is_empty() && (queue.is_turn_of_woken || queue.jobs.is_empty());
+        queue.is_turn_of_woken = !takes_woken;
+        let job = if takes_woken { queue.woken.pop_front() } else { queue.jobs.pop_front() };
+        self.length.store(queue.len(), Relaxed);
         job
     }
 
@@ -124,7 +143,7 @@ impl Injector {
         let (begun, others) = mem::take(&mut queue.jobs).into_iter().partition(JobRef::has_begun);
         queue.jobs = others;
         queue.leftovers = Leftovers::among(queue.jobs.len());
-        self.length.store(queue.jobs.len() as u64, Relaxed);
+        self.length.store(queue.len(), Relaxed);
         begun
     }
 
@@ -136,7 +155,7 @@ impl Injector {
         let mut queue = self.queue.lock();
         let place = queue.jobs.iter().position(|job| job.host() == Some(host))?;
         let job = queue.jobs.remove(place);
-        self.length.store(queue.jobs.len() as u64, Relaxed);
+        self.length.store(queue.len(), Relaxed);
         job
     }
 
@@ -160,7 +179,7 @@ impl Injector {
         let job = queue.jobs.pop_front()?;
         let batch = (queue.jobs.len() / workers).min(BATCH);
         queue.jobs.drain(..batch).rev().for_each(|job| deque.push(job));
-        self.length.store(queue.jobs.len() as u64, Relaxed);
+        self.length.store(queue.len(), Relaxed);
         Some((job, batch > 0))
     }
 }

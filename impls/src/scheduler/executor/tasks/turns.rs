@@ -193,7 +193,7 @@ impl Turns {
 }
 
 /// Queues woken tasks where every worker finds them, and wakes a worker. In the injector of new
-/// tasks they would wait for its whole backlog, so they join the due timers.
+/// tasks they would wait for its whole backlog, so they take turns with the due timers.
 pub(super) fn share_woken(pool: &Pool, jobs: impl IntoIterator<Item = JobRef>) {
     pool.due.push_woken(jobs);
     pool.sleepers.notify(None);
