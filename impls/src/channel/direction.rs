@@ -125,7 +125,7 @@ impl<T> Direction<T> {
     /// Ends the notification of `future`, if it has one, and returns its claim.
     #[inline]
     pub(super) fn end_notification(&mut self, future: &Parked<T>) -> Option<Claim> {
-        if !future.is_notified() {
+        if future.outcome() != Some(Outcome::Notified) {
             return None;
         }
         if !future.is_stream {

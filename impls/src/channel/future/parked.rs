@@ -34,9 +34,10 @@ impl<T> Parked<T> {
         Self { status, value: slot.take(), has_lost, is_stream: false, select: None }
     }
 
+    /// Returns the outcome, if the wait has ended with this call.
     #[inline]
-    pub(in crate::channel) fn is_notified(&self) -> bool {
-        matches!(self.status, Status::Ended(Outcome::Notified))
+    pub(in crate::channel) fn outcome(&self) -> Option<Outcome> {
+        if let Status::Ended(outcome) = self.status { Some(outcome) } else { None }
     }
 
     /// Ends the wait. Returns `false` if this is a case of a select that has ended already.
@@ -51,27 +52,23 @@ impl<T> Parked<T> {
         true
     }
 
-    /// Stores the waker of a further poll. Returns `false` if the wait has ended with this call.
+    /// Stores the waker of a further poll. Returns whether it has replaced another one.
     #[inline]
     pub(in crate::channel) fn renew(&mut self, waker: &Waker, wake_ups: &mut WakeUps<T>) -> bool {
         let Status::Waits(earlier) = &mut self.status else { return false };
-        if !earlier.will_wake(waker) {
-            wake_ups.add(WakeUp::Unneeded(mem::replace(earlier, waker.clone())));
+        if earlier.will_wake(waker) {
+            return false;
         }
+        wake_ups.add(WakeUp::Unneeded(mem::replace(earlier, waker.clone())));
         true
     }
 
-    /// Moves the value, if there is one, to `slot`. Returns the outcome, if the wait has ended with
-    /// this call.
+    /// Moves the value, if there is one, to `slot`, and gives up the waker.
     #[inline]
-    pub(super) fn leave(self, slot: &mut Option<T>, wake_ups: &mut WakeUps<T>) -> Option<Outcome> {
+    pub(super) fn leave(self, slot: &mut Option<T>, wake_ups: &mut WakeUps<T>) {
         *slot = self.value;
-        match self.status {
-            Status::Ended(outcome) => Some(outcome),
-            Status::Waits(waker) => {
-                wake_ups.add(WakeUp::Unneeded(waker));
-                None
-            }
+        if let Status::Waits(waker) = self.status {
+            wake_ups.add(WakeUp::Unneeded(waker));
         }
     }
 }

@@ -6,7 +6,6 @@
 
 use std::task::{Poll, Waker};
 
-use super::Parked;
 use crate::channel::direction::{Claim, Side};
 use crate::channel::shared::{Shared, step};
 use crate::channel::state::{State, note};
@@ -38,7 +37,9 @@ impl<T> Shared<T> {
         step(self.lock(), |state, wake_ups| {
             let (mut claim, mut has_lost) = (Claim::Unreserved, false);
             if let Some(index) = *place {
-                if state.direction(side).queue.parked(index).renew(waker, wake_ups) {
+                let future = state.direction(side).queue.parked(index);
+                if future.outcome().is_none() {
+                    future.renew(waker, wake_ups);
                     return Poll::Pending;
                 }
                 *place = None;
@@ -52,9 +53,10 @@ impl<T> Shared<T> {
             if let Some(result) = state.attempt(side, slot, claim, wake_ups) {
                 return Poll::Ready(result);
             }
-            let mut future = Parked::new(waker, slot, has_lost);
-            future.is_stream = is_stream;
-            *place = Some(state.direction(side).queue.park(future));
+            let queue = &mut state.direction(side).queue;
+            let future = queue.park(waker, slot, has_lost);
+            queue.parked(future).is_stream = is_stream;
+            *place = Some(future);
             // The wait counts as timed, because the future may be dropped at any moment.
             state.note(side.wait(true));
             Poll::Pending
@@ -78,9 +80,8 @@ impl<T> State<T> {
         slot: &mut Option<T>,
         wake_ups: &mut WakeUps<T>,
     ) -> Resumed {
-        let future = self.direction(side).queue.unpark(place);
-        let claim = self.direction(side).end_notification(&future);
-        let Some(outcome) = future.leave(slot, wake_ups) else { return Resumed::Unserved };
+        let (outcome, claim) = self.unpark(side, place, slot, wake_ups);
+        let Some(outcome) = outcome else { return Resumed::Unserved };
         if let Some(claim) = claim {
             note(Step::Resume);
             return Resumed::Notified(claim);
@@ -97,9 +98,9 @@ impl<T> State<T> {
 
     /// Takes a dropped future out of its queue, and passes on its notification or its loan.
     fn abandon(&mut self, side: Side, place: usize, wake_ups: &mut WakeUps<T>) -> Option<T> {
-        let (future, mut value) = (self.direction(side).queue.unpark(place), None);
-        self.direction(side).end_notification(&future);
-        if future.leave(&mut value, wake_ups).is_none() {
+        let mut value = None;
+        let (outcome, _) = self.unpark(side, place, &mut value, wake_ups);
+        if outcome.is_none() {
             self.note(Step::Expire);
             return value;
         }
@@ -112,5 +113,22 @@ impl<T> State<T> {
         }
         self.settle(wake_ups);
         value
+    }
+
+    /// Frees the `place` of a future, moves its value to `slot`, and ends its notification. Returns
+    /// its outcome if its wait has ended, and its claim if it was notified.
+    #[inline]
+    fn unpark(
+        &mut self,
+        side: Side,
+        place: usize,
+        slot: &mut Option<T>,
+        wake_ups: &mut WakeUps<T>,
+    ) -> (Option<Outcome>, Option<Claim>) {
+        let direction = self.direction(side);
+        let future = direction.queue.unpark(place);
+        let (outcome, claim) = (future.outcome(), direction.end_notification(&future));
+        future.leave(slot, wake_ups);
+        (outcome, claim)
     }
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::task::Waker;
 
 use crate::channel::direction::{Claim, Side};
-use crate::channel::future::{Parked, Resumed};
+use crate::channel::future::Resumed;
 use crate::channel::seat::{Caller, Seat};
 use crate::channel::shared::{Shared, step};
 use crate::channel::state::{Readiness, State};
@@ -52,8 +52,8 @@ pub(super) trait Case {
     /// ready. `case` is its index in the select `call`.
     fn join(&mut self, call: &Arc<Waiter>, case: u32, wait: Wait<'_>) -> Joined;
 
-    /// Stores the latest waker of a future that still waits.
-    fn renew(&mut self, waker: &Waker);
+    /// Stores the latest waker of a future that still waits. Returns whether it has replaced another.
+    fn renew(&mut self, waker: &Waker) -> bool;
 
     /// Leaves the queue, if the case is there. If the wait of a future has ended with this case,
     /// it finishes or tries again. Returns whether the case has taken place.
@@ -196,9 +196,9 @@ impl<T, S: Slot<T>, F> Case for Operation<'_, T, S, F> {
                 Entry::Thread(queue.join(Caller::Select(call, case), slot.take()))
             }
             Wait::Future(waker) => {
-                let mut future = Parked::new(waker, slot, self.has_lost);
-                future.select = Some(call);
-                Entry::Future(queue.park(future))
+                let place = queue.park(waker, slot, self.has_lost);
+                queue.parked(place).select = Some(call);
+                Entry::Future(place)
             }
         });
         // The wait of a future counts as timed, because it may be dropped at any moment.
@@ -206,12 +206,11 @@ impl<T, S: Slot<T>, F> Case for Operation<'_, T, S, F> {
         Joined::Waits
     }
 
-    fn renew(&mut self, waker: &Waker) {
-        if let Some(Entry::Future(place)) = self.entry {
-            step(self.channel.lock(), |state, wake_ups| {
-                state.direction(S::SIDE).queue.parked(place).renew(waker, wake_ups)
-            });
-        }
+    fn renew(&mut self, waker: &Waker) -> bool {
+        let Some(Entry::Future(place)) = self.entry else { return false };
+        step(self.channel.lock(), |state, wake_ups| {
+            state.direction(S::SIDE).queue.parked(place).renew(waker, wake_ups)
+        })
     }
 
     fn leave(&mut self) -> bool {

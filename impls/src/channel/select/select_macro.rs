@@ -92,11 +92,12 @@ macro_rules! __select {
             [$kind $(($($ends)*))?] [$($result)?] [$($guard)?] $body, $($rest)+)
     };
 
-    // Add the arm to its list. Hygiene makes `ends` and `case` new variables each time.
+    // Add the arm to its list. Hygiene makes `ends` and `case` new variables each time. `&*&` keeps
+    // the type of a field from becoming the expected type of an operand, which would refuse an `if`.
     (@arm [$($cases:tt)*] $default:tt [recv($receiver:expr $(,)?)] $result:tt $guard:tt $body:expr,
         $($rest:tt)*) => {
         $crate::__select!(@split
-            [$($cases)* (RecvEnd ends case { receiver: &$receiver } $result $guard $body)]
+            [$($cases)* (RecvEnd ends case { receiver: &*&$receiver } $result $guard $body)]
             $default $($rest)*)
     };
     (@arm $cases:tt $default:tt [send $ends:tt] [] $($rest:tt)*) => {
@@ -108,12 +109,17 @@ macro_rules! __select {
     (@arm [$($cases:tt)*] $default:tt [send($sender:expr, &mut $slot:expr $(,)?)] $result:tt
         $guard:tt $body:expr, $($rest:tt)*) => {
         $crate::__select!(@split
-            [$($cases)* (SendEnds ends case { to: &$sender, slot: &mut $slot } $result $guard $body)]
+            [$($cases)* (SendEnds ends case { to: &*&$sender, slot: &mut *&mut $slot }
+                $result $guard $body)]
             $default $($rest)*)
     };
-    (@arm $cases:tt $default:tt [send($sender:expr, $value:expr $(,)?)] $($rest:tt)*) => {
-        $crate::__select!(@arm $cases $default
-            [send($sender, &mut ::core::option::Option::Some($value))] $($rest)*)
+    (@arm [$($cases:tt)*] $default:tt [send($sender:expr, $value:expr $(,)?)] $result:tt
+        $guard:tt $body:expr, $($rest:tt)*) => {
+        $crate::__select!(@split
+            [$($cases)* (SendEnds ends case
+                { to: &*&$sender, slot: &mut ::core::option::Option::Some($value) }
+                $result $guard $body)]
+            $default $($rest)*)
     };
     (@arm $cases:tt $default:tt [default $timeout:tt] $($rest:tt)*) => {
         ::core::compile_error!(

@@ -43,7 +43,9 @@ impl Case for LosesPartner {
         Joined::Ready { done: false }
     }
 
-    fn renew(&mut self, _: &Waker) {}
+    fn renew(&mut self, _: &Waker) -> bool {
+        false
+    }
 
     fn leave(&mut self) -> bool {
         false
