@@ -34,8 +34,8 @@
 //! - Tests: `channel_futures::explored`, `channel_futures::interleaved`,
 //!   `channel_futures::sampled`, `channel_futures::mutants`
 //! - Model: `models/src/channel/channel_futures.rs`
-//! - Code: `impls/src/channel/future.rs`, `impls/src/channel/state.rs`,
-//!   `impls/src/channel/async_select.rs`
+//! - Code: `impls/src/channel/future/steps.rs`, `impls/src/channel/direction.rs`,
+//!   `impls/src/channel/select/async_select.rs`
 //! - Property: `sampled` in `proofs/conformance/src/threads/sample.rs`
 //! - Generator: `sampled` in `proofs/src/channel/channel_futures/scenarios/mod.rs`
 //! - Cases: 3 or 4 threads with futures, 1 to 4 calls each, the last closes; and others. proptest
@@ -46,7 +46,7 @@
 //!
 //! - Tests: `select::explored`, `select::interleaved`, `select::sampled`, `select::mutants`
 //! - Model: `models/src/channel/select.rs`
-//! - Code: `impls/src/channel/select.rs`
+//! - Code: `impls/src/channel/select/mod.rs`
 //! - Property: `sampled` in `proofs/conformance/src/threads/sample.rs`
 //! - Generator: `sampled` in `proofs/src/channel/select/scenarios/mod.rs`
 //! - Cases: 2 channels, 3 or 4 threads that compete, or of which the last one closes; and others.
