@@ -17,6 +17,9 @@ use crate::evidence::Target;
 pub struct DefaultChecks {
     /// The presets that are searched. The first is the quick one.
     pub presets: &'static [Preset],
+    /// The parameters in which a further search of `bisim` differs from the quick preset. It has no
+    /// baseline, and does not run if this is empty.
+    pub variation: &'static [(&'static str, u32)],
     /// The scopes that are searched.
     pub searched: Vec<&'static Scope>,
     /// The scopes that use random walks. The tests run all the walks, and `bisim` a fraction.
@@ -39,12 +42,18 @@ impl DefaultChecks {
             "zab" => (&[Preset::Quick], &["new-leader"]),
             _ => (&[Preset::Quick], &[]),
         };
+        let variation: &[_] = match target.name() {
+            // Only a third thread can serve a queue of two. With endless calls that takes seconds.
+            "channel-futures" => &[("threads", 3), ("endless", 0)],
+            _ => &[],
+        };
         let scopes = scoped(target).map_or(&[][..], |model| model.scopes);
         let named = |name: &&str| {
             scopes.iter().find(|scope| scope.name == *name).expect("the model has this scope")
         };
         Self {
             presets,
+            variation,
             searched: searched.iter().map(named).collect(),
             walked: scopes.iter().filter(|scope| scope.method != Method::Search).collect(),
         }

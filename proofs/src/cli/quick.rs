@@ -64,7 +64,8 @@ fn program() -> String {
 /// A check of a target. Each is a task of its own, so that the cores share the work evenly.
 #[derive(Clone, Copy)]
 enum Check {
-    Preset(Preset),
+    /// A search of a preset, with these parameters changed.
+    Preset(Preset, &'static [(&'static str, u32)]),
     Scope(&'static Scope),
     System(&'static dyn Conformance),
     Simulation(Simulate),
@@ -73,10 +74,11 @@ enum Check {
 
 impl Check {
     fn of(target: &'static Target, theorems: &'static [Theorem]) -> impl Iterator<Item = Self> {
-        let DefaultChecks { presets, searched, walked } = DefaultChecks::of(target);
+        let DefaultChecks { presets, variation, searched, walked } = DefaultChecks::of(target);
         let theorem = theorems.iter().find(|theorem| theorem.target() == target.name());
-        let presets = presets.iter().copied().map(Self::Preset);
+        let presets = presets.iter().map(|&preset| Self::Preset(preset, &[]));
         presets
+            .chain((!variation.is_empty()).then_some(Self::Preset(Preset::Quick, variation)))
             .chain(searched.into_iter().chain(walked).map(Self::Scope))
             .chain(target.systems.iter().map(|system| Self::System(&**system)))
             .chain(target.simulation.map(Self::Simulation))
@@ -86,7 +88,7 @@ impl Check {
     /// Returns the title of the section in which `--verbose` prints this check.
     fn section(self) -> &'static str {
         match self {
-            Self::Preset(_) | Self::Scope(_) => {
+            Self::Preset(..) | Self::Scope(_) => {
                 "each model is checked in every state within its bounds, or by random walks:"
             }
             Self::System(_) => "\nthe code, or a detailed model, is compared with its model:",
@@ -99,7 +101,7 @@ impl Check {
 
     fn run(self, target: &Target, interrupt: &Arc<AtomicBool>) -> Vec<Entry> {
         match self {
-            Self::Preset(preset) => vec![check(target, preset, interrupt)],
+            Self::Preset(preset, changes) => vec![check(target, preset, changes, interrupt)],
             Self::Scope(scope) => vec![quick_scope(target, scope, interrupt)],
             Self::System(system) => conform(target, system, interrupt),
             Self::Simulation(run) => vec![simulate(target, run, interrupt)],
@@ -191,8 +193,14 @@ fn everything(verbose: bool, interrupt: &Arc<AtomicBool>) -> Exit {
     if example.is_some() { exit } else { exit.worst(Exit::Violated) }
 }
 
-fn check(target: &Target, preset: Preset, interrupt: &Arc<AtomicBool>) -> Entry {
+fn check(
+    target: &Target,
+    preset: Preset,
+    changes: &[(&'static str, u32)],
+    interrupt: &Arc<AtomicBool>,
+) -> Entry {
     let params = Params::preset(target.model.parameters, preset);
+    let params = changes.iter().fold(params, |all, &(name, value)| all.with(name, value));
     let options = Options { interrupt: Arc::clone(interrupt), ..Options::default() };
     let model = target.model.at(&params).expect("every preset makes a model");
     let report = model.run(&params, None, &options);
@@ -218,8 +226,9 @@ fn check(target: &Target, preset: Preset, interrupt: &Arc<AtomicBool>) -> Entry 
     if opinion.starts_with('✗') {
         end = end.worst(Exit::Internal);
     }
-    if let Some(changed) =
-        against_baseline(preset, &report).filter(|_| report.outcome.cut.is_none())
+    if changes.is_empty()
+        && report.outcome.cut.is_none()
+        && let Some(changed) = against_baseline(preset, &report)
     {
         lines.push(format!("      ✗ {changed}"));
         end = end.worst(Exit::BaselineChanged);

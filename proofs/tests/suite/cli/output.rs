@@ -197,6 +197,10 @@ fn long_the_first_screen_has_a_row_for_each_family() {
     let row = |family| text.lines().find(|line| line.starts_with(family)).expect(family);
     assert!(row("raft").contains("✓ 400 runs") && row("raft").ends_with("✓ for 1 of 2 models"));
     assert!(row("classics").contains("there is no code"), "{text}");
+    // The futures are also searched with three threads, in 5,847 states.
+    let channels = targets().into_iter().filter(|it| it.folder == "channel");
+    let states: u64 = channels.map(|it| recorded_states(&it, Preset::Quick)).sum();
+    assert!(row("channel").contains(&count(states + 5_847)), "{text}");
 }
 
 #[test]
