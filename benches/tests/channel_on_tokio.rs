@@ -104,7 +104,7 @@ where
 
 #[test]
 fn a_worker_that_stops_in_our_select_leaves_no_acknowledged_job() {
-    handles_every_acknowledged_job(async |jobs, stop| {
+    handles_every_acknowledged_job(|jobs, stop| async move {
         let mut handled = 0;
         loop {
             bisim::select! {
@@ -117,7 +117,7 @@ fn a_worker_that_stops_in_our_select_leaves_no_acknowledged_job() {
 
 #[test]
 fn a_worker_that_closes_and_drains_leaves_no_acknowledged_job() {
-    handles_every_acknowledged_job(async |jobs, stop| {
+    handles_every_acknowledged_job(|jobs, stop| async move {
         let mut handled = 0;
         loop {
             tokio::select! {

@@ -8,7 +8,8 @@ use std::process::Command;
 fn errors(arms: &str) -> String {
     let source = bisim_tidy::text("impls/src/channel/select/select_macro.rs");
     let path = Path::new(env!("CARGO_TARGET_TMPDIR")).join("refused_select.rs");
-    fs::write(&path, format!("{source}\nasync fn refused() {{ select! {{ {arms} }} }}")).unwrap();
+    let program = format!("{source}\nasync fn refused() {{ select! {{ {arms} }} }}");
+    fs::write(&path, program).expect("the folder can be written");
     let flags = ["--edition=2024", "--crate-type=lib", "--emit=metadata", "--error-format=short"];
     let output = bisim_test_support::output(Command::new("rustc").args(flags).arg(path));
     String::from_utf8_lossy(&output.stderr).into_owned()
