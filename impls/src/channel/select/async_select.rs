@@ -99,8 +99,8 @@ pub(super) fn poll(
     if let Some(call) = waiting {
         if call.waits() {
             // Store the waker, and only then test the word. A thread that has taken an earlier
-            // waker had ended the wait before. All cases have the same waker, so the first that needs
-            // no new one ends the loop.
+            // waker had ended the wait before. All cases have the same waker, so the first that
+            // needs no new one ends the loop.
             cases.iter_mut().all(|case| case.renew(waker));
             if call.waits() {
                 return Poll::Pending;

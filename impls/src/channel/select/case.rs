@@ -52,7 +52,7 @@ pub(super) trait Case {
     /// ready. `case` is its index in the select `call`.
     fn join(&mut self, call: &Arc<Waiter>, case: u32, wait: Wait<'_>) -> Joined;
 
-    /// Stores the latest waker of a future that still waits. Returns whether it has replaced another.
+    /// Stores the latest waker of a waiting future. Returns whether it has replaced another.
     fn renew(&mut self, waker: &Waker) -> bool;
 
     /// Leaves the queue, if the case is there. If the wait of a future has ended with this case,

@@ -92,8 +92,9 @@ macro_rules! __select {
             [$kind $(($($ends)*))?] [$($result)?] [$($guard)?] $body, $($rest)+)
     };
 
-    // Add the arm to its list. Hygiene makes `ends` and `case` new variables each time. `&*&` keeps
-    // the type of a field from becoming the expected type of an operand, which would refuse an `if`.
+    // Add the arm to its list. Hygiene makes `ends` and `case` new variables each time. `&*&`
+    // keeps the type of a field from becoming the expected type of an operand, which would refuse
+    // an `if`.
     (@arm [$($cases:tt)*] $default:tt [recv($receiver:expr $(,)?)] $result:tt $guard:tt $body:expr,
         $($rest:tt)*) => {
         $crate::__select!(@split

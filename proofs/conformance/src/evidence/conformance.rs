@@ -161,8 +161,8 @@ pub trait Conformance: Send + Sync {
     /// If the system or the model has changed so that the trace no longer applies.
     fn replay(&self, file: &TraceFile) -> Result<Replayed, TraceError>;
 
-    /// Serves [`Target::search`](crate::target::Target::search) for this system. The default searches
-    /// nothing, and returns `None`.
+    /// Serves [`Target::search`](crate::target::Target::search) for this system. The default
+    /// searches nothing, and returns `None`.
     fn search(&self, _file: &TraceFile) -> Option<Result<Replayed, TraceError>> {
         None
     }

@@ -21,7 +21,7 @@ fn fixtures() -> Vec<PathBuf> {
     paths
 }
 
-/// Returns the verdict of the stored schedule, or else that of a new search, as `bisim replay` does.
+/// Returns the verdict of the stored schedule, or else of a new search, as `bisim replay` does.
 fn found(file: &TraceFile) -> Result<Verdict, TraceError> {
     let target = target(&file.target);
     let replayed = target.replay(file).or_else(|why| target.search(file).unwrap_or(Err(why)));
