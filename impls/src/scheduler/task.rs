@@ -104,7 +104,7 @@ impl Panic {
 }
 
 impl JoinError {
-    pub(super) fn panicked(payload: Payload) -> Self {
+    pub(crate) fn panicked(payload: Payload) -> Self {
         Self::Panicked(Panic(payload))
     }
 }

@@ -7,6 +7,7 @@ use std::sync::{Arc, OnceLock, Weak};
 use std::task::{Poll, Waker, ready};
 use std::time::{Duration, Instant};
 
+use super::hooks::HAS_STARTED_WORK;
 use super::timer_queue::{Clock, TimerQueue, tick_at};
 use crate::channel::{self, Receiver, WeakSender};
 use crate::lock::{Condvar, Mutex, MutexGuard};
@@ -133,6 +134,7 @@ struct Timer(TimerKey);
 impl Timer {
     /// Lets the timer thread run `action` once the [`clock`] has reached `deadline`.
     fn start(deadline: Duration, action: Action) -> Self {
+        HAS_STARTED_WORK.set(true);
         Self(TIMERS.insert(deadline, action))
     }
 }

@@ -146,16 +146,22 @@ pub(crate) fn random_below(bound: usize) -> usize {
     ((u128::from(drawn()) * bound as u128) >> 64) as usize
 }
 
+/// Makes this thread's further random choices, such as those of a select, depend only on `seed`.
+pub(crate) fn seed_thread(seed: u64) {
+    STATE.set(mixed(seed));
+}
+
+/// The increment of the Weyl sequence. It is odd, so the state visits all 2⁶⁴ values.
+const STEP: u64 = 0x9e37_79b9_7f4a_7c15;
+static THREADS: AtomicU64 = AtomicU64::new(0);
+thread_local! {
+    // All threads use the same sequence, so each starts at a scrambled position. From adjacent
+    // positions, each would repeat the numbers that another has just drawn.
+    static STATE: Cell<u64> = Cell::new(mixed(THREADS.fetch_add(STEP, Ordering::Relaxed)));
+}
+
 /// Returns the next output of this thread's random number generator.
 fn drawn() -> u64 {
-    /// The increment of the Weyl sequence. It is odd, so the state visits all 2⁶⁴ values.
-    const STEP: u64 = 0x9e37_79b9_7f4a_7c15;
-    static THREADS: AtomicU64 = AtomicU64::new(0);
-    thread_local! {
-        // All threads use the same sequence, so each starts at a scrambled position. From adjacent
-        // positions, each would repeat the numbers that another has just drawn.
-        static STATE: Cell<u64> = Cell::new(mixed(THREADS.fetch_add(STEP, Ordering::Relaxed)));
-    }
     let state = STATE.get().wrapping_add(STEP);
     STATE.set(state);
     mixed(state)

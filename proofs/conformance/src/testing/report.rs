@@ -89,6 +89,18 @@ impl Report {
         self.ended(Verdict::Vacuous, why)
     }
 
+    /// If the check holds, adds a note on something that it has left out, and prints that note.
+    /// [`assert_holds`](Self::assert_holds) would not show it.
+    #[cfg(feature = "stand-ins")]
+    pub(super) fn remarking(mut self, omission: impl Into<String>) -> Self {
+        if self.verdict == Verdict::Holds {
+            let omission = omission.into();
+            crate::progress::say(format_args!("{omission}"));
+            self.notes.push(omission);
+        }
+        self
+    }
+
     /// Adds a note if the user has changed a setting in `unread`, which this check ignores.
     pub(super) fn noting_unread(mut self, test: &Test, unread: &[&str]) -> Self {
         let unread = test.changed_settings().filter(|name| unread.contains(name));

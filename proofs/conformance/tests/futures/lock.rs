@@ -98,4 +98,29 @@ fn a_description_without_methods_or_without_permits_is_refused() {
     ends(&Test::new().lock(mutex()), Vacuous, "the lock has no method");
     let no_permits = Lock::new(|| Semaphore::new(1)).acquire(|it| it.acquire());
     ends(&Test::new().lock(no_permits), Vacuous, "`Lock::with_permits`");
+    let twice = mutex().lock(async |_| ()).lock(|it| it.lock());
+    ends(&Test::new().lock(twice), Vacuous, "a method is named twice");
+}
+
+#[test]
+fn a_future_may_be_dropped_before_its_first_poll() {
+    let takes_its_turn_early = |it: &'static Mutex<()>| {
+        let early = it.try_lock().map(std::mem::ManuallyDrop::new);
+        async move {
+            match early {
+                Ok(guard) => std::mem::ManuallyDrop::into_inner(guard),
+                Err(_) => it.lock().await,
+            }
+        }
+    };
+    let report = Test::new().lock(mutex().lock(takes_its_turn_early));
+    breaks(&report, "drops its future unpolled", "could be served: the lock is free");
+}
+
+#[test]
+fn the_report_says_that_any_output_counts_as_a_guard() {
+    let sheds_load = mutex().lock(async |it| it.try_lock().map_err(|_| "overloaded"));
+    breaks(&Test::new().lock(sheds_load), "any output counts as a guard", "more is held");
+    let lacks_await = mutex().lock(|it| std::future::ready(it.lock()));
+    breaks(&Test::new().lock(lacks_await), "any output counts as a guard", "more is held");
 }

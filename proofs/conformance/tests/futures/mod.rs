@@ -5,6 +5,8 @@
 mod channel;
 mod hazards;
 mod lock;
+mod preemptible;
+mod tasks;
 
 use std::future::poll_fn;
 use std::pin::pin;
@@ -14,6 +16,19 @@ use bisim_conformance::{Report, Test, Verdict};
 
 fn few_cases() -> Test {
     Test::new().cases(1_000)
+}
+
+/// Checks that `call` always returns.
+fn returns<I: Default + 'static>(call: impl AsyncFn(&I) + Send + Sync + 'static) -> Report {
+    returns_in(Test::new().cases(100), call)
+}
+
+fn returns_in<I: Default + 'static>(
+    test: Test,
+    call: impl AsyncFn(&I) + Send + Sync + 'static,
+) -> Report {
+    let call = async move |code: &I, (): &()| call(code).await;
+    test.futures(&crate::threads::counter(), |_| I::default(), call, |_, ()| [()])
 }
 
 /// Stands for any async work: it is pending once.

@@ -134,3 +134,21 @@ fn a_local_value_is_dropped_once_when_its_thread_ends() {
     });
     ends(&report, Holds, "calls");
 }
+
+#[test]
+fn a_destructor_can_read_a_younger_local_value_that_has_none() {
+    struct Reads;
+
+    impl Drop for Reads {
+        fn drop(&mut self) {
+            assert_eq!(YOUNGER.get(), 1);
+        }
+    }
+
+    thread_local!(static OLDER: Reads = const { Reads });
+    thread_local!(static YOUNGER: Cell<u8> = const { Cell::new(0) });
+    let report = check(|(): &()| {
+        thread::spawn(|| OLDER.with(|_| YOUNGER.set(1))).join().unwrap();
+    });
+    ends(&report, Holds, "calls");
+}

@@ -8,11 +8,11 @@ use std::time::Duration;
 use bisim_conformance::Test;
 use bisim_conformance::Verdict::{Holds, Truncated, Vacuous, Violated};
 use bisim_conformance::stand_ins::sync::atomic::AtomicBool;
-use bisim_conformance::stand_ins::sync::{Mutex, RwLock, RwLockWriteGuard};
-use bisim_conformance::stand_ins::thread;
+use bisim_conformance::stand_ins::sync::{Barrier, Mutex, RwLock, RwLockWriteGuard, mpsc};
 use bisim_conformance::stand_ins::time::Instant;
+use bisim_conformance::stand_ins::{parking_lot, thread};
 
-use super::{Rules, check, check_with, counter};
+use super::{Rules, check, check_with, counter, settle};
 use crate::ends;
 
 struct LocksOnDrop<'a>(&'a Mutex<()>);
@@ -192,4 +192,56 @@ fn long_a_wait_for_stds_own_mutex_ends_the_check_with_its_cure() {
     });
     let steps = ends(&report, Truncated, "for one of std's own locks");
     assert!(steps.last().unwrap().ends_with("calls ()"), "{report}");
+}
+
+#[test]
+fn a_real_thread_that_ends_a_wait_is_not_accused() {
+    fn is_truncated(call: fn(&())) {
+        ends(&check_with(Test::new().cases(1), call), Truncated, "Import `thread`");
+    }
+
+    /// Runs `body` on a real thread. The check cannot tell its wake-up from one that comes later.
+    fn really(body: impl FnOnce() + Send + 'static) {
+        std::thread::spawn(body).join().unwrap();
+    }
+
+    is_truncated(|()| {
+        let (sender, receiver) = mpsc::channel();
+        let other = sender.clone();
+        really(move || other.send(()).unwrap());
+        receiver.iter().for_each(drop);
+    });
+    is_truncated(|()| {
+        let barrier = Arc::new(Barrier::new(2));
+        let other = Arc::clone(&barrier);
+        std::thread::spawn(move || (other.wait(), other.wait(), other.wait()));
+        (0..4).for_each(|_| _ = barrier.wait());
+    });
+    is_truncated(|()| {
+        let shared = Arc::new((parking_lot::Mutex::new(()), parking_lot::Condvar::new()));
+        let other = Arc::clone(&shared);
+        really(move || _ = other.1.notify_one());
+        shared.1.wait(&mut shared.0.lock());
+    });
+    is_truncated(|()| {
+        let own = thread::current();
+        really(move || own.unpark());
+        thread::park();
+    });
+}
+
+#[test]
+fn a_reader_may_pass_a_waiting_writer_when_the_lock_becomes_free() {
+    let report = check(|(): &()| {
+        let lock = RwLock::new(0);
+        thread::scope(|scope| {
+            let guard = lock.write().unwrap();
+            let writer = scope.spawn(|| *lock.write().unwrap() += 1);
+            settle();
+            drop(guard);
+            assert_eq!(*lock.read().unwrap(), 1, "the reader has passed");
+            writer.join().unwrap();
+        });
+    });
+    ends(&report, Violated, "the reader has passed");
 }

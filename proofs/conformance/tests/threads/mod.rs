@@ -14,8 +14,9 @@ mod steps;
 
 use std::fmt::Debug;
 use std::hash::Hash;
+use std::time::Duration;
 
-use bisim_conformance::{Report, Test};
+use bisim_conformance::{Report, Test, stand_ins::thread};
 use stateright::{Model, Property};
 
 /// A model with fixed actions, and a function for their effects.
@@ -65,6 +66,11 @@ fn check_with<I: Default + Send + Sync + 'static>(test: Test, call: fn(&I)) -> R
 
 fn check<I: Default + Send + Sync + 'static>(call: fn(&I)) -> Report {
     check_with(Test::new().cases(100), call)
+}
+
+/// Sleeps so often that the scheduler becomes fair, and each other thread reaches its next wait.
+fn settle() {
+    (0..200).for_each(|_| thread::sleep(Duration::ZERO));
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]

@@ -12,7 +12,7 @@ use bisim_conformance::stand_ins::thread;
 
 use super::poison::fails_under;
 use super::semaphores::{fair, holding};
-use super::{Gate, check, check_with, gate};
+use super::{Gate, check, check_with, gate, settle};
 use crate::ends;
 
 const SECOND: Duration = Duration::from_secs(1);
@@ -129,4 +129,29 @@ fn an_upgrade_and_a_downgrade_admit_no_writer() {
         lock.upgradable_read().with_upgraded(|()| ());
     });
     ends(&upgrades_past_its_own_reader, Violated, "waits for RwLock 1");
+}
+
+#[test]
+fn a_fair_unlock_serves_a_reader_before_a_later_writer() {
+    let report = check(|(): &()| {
+        let lock = RwLock::new(0);
+        thread::scope(|scope| {
+            let guard = lock.write();
+            scope.spawn(|| assert_eq!(*lock.read(), 0));
+            settle();
+            scope.spawn(|| *lock.write() += 1);
+            settle();
+            RwLockWriteGuard::unlock_fair(guard);
+        });
+    });
+    ends(&report, Holds, "calls");
+}
+
+#[test]
+fn a_race_between_two_sections_of_one_mutex_is_found() {
+    let report = check(|mutex: &Mutex<u8>| {
+        let before = *mutex.lock();
+        assert_eq!(std::mem::replace(&mut *mutex.lock(), before + 1), before, "an update is lost");
+    });
+    ends(&report, Violated, "an update is lost");
 }

@@ -121,3 +121,14 @@ fn a_thread_that_joins_itself_panics() {
     });
     ends(&report, Violated, "a thread cannot join itself");
 }
+
+#[test]
+fn a_panic_after_many_steps_poisons_its_lock_while_other_threads_panic_too() {
+    let report = check_with(Test::new().cases(300), |(): &()| {
+        let mutex = Mutex::new(());
+        (0..110).for_each(|_| drop(mutex.lock()));
+        fails_under(|| mutex.lock());
+        assert!(mutex.is_poisoned());
+    });
+    ends(&report, Holds, "calls");
+}

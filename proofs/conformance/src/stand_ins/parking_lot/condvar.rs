@@ -123,6 +123,7 @@ impl Condvar {
     pub fn notify_one(&self) -> bool {
         scheduler::switch();
         let Some(woken) = with(|world| world.notify_first(self.object())) else {
+            scheduler::notify_from_outside(self.object());
             return self.inner.notify_one();
         };
         tell(What::Notifies(self.object(), Vec::from_iter(woken)));
@@ -133,6 +134,7 @@ impl Condvar {
     pub fn notify_all(&self) -> usize {
         scheduler::switch();
         let Some(woken) = with(|world| world.notify(self.object(), true)) else {
+            scheduler::notify_from_outside(self.object());
             return self.inner.notify_all();
         };
         let count = woken.len();

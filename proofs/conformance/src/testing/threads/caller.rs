@@ -16,7 +16,7 @@ use crate::scheduler::{self, Name, Object, Task, What, with};
 pub(super) struct Shared<C> {
     /// The model's calls.
     pub(super) calls: Arc<[C]>,
-    /// Whether a thread outside the check has woken a future, during its case or later.
+    /// Whether a thread outside the check has woken a call, during its case or later.
     pub(super) is_woken_from_outside: Arc<AtomicBool>,
 }
 
@@ -50,7 +50,7 @@ impl<C, R: Send + 'static> Caller<'_, C, R> {
     /// call has taken a step when it is dropped, it must end with a
     /// [`Cancel`](super::Label::Cancel).
     pub fn await_calls(self, mut call: impl AsyncFnMut(&C) -> Option<R>) {
-        let mut task = Task::new(Arc::clone(&self.shared.is_woken_from_outside));
+        let mut task = Task::new();
         self.each_call(&mut |it| {
             let mut end = What::Cancels;
             scheduler::ending_at_panic(|| {
@@ -135,6 +135,7 @@ where
         else {
             return;
         };
+        with(|world| world.is_woken_from_outside = Arc::clone(&shared.is_woken_from_outside));
         let code: Rc<dyn Any> = Rc::new(new(&initial_states[initial]));
         CODE.set(Some(Rc::downgrade(&code)));
         if threads.is_empty() {

@@ -79,7 +79,7 @@ impl<'a, S: Debug, C: Debug + PartialEq, R: Debug> Ending<'a, S, C, R> {
             format!("no {actor} can move")
         };
         match self.failure {
-            Failure::Panic { thread: thread @ Name::Spawned(_), panic } => format!(
+            Failure::Panic { thread, panic } if thread.is_background() => format!(
                 "{thread} {panic}\nno thread has joined it; if the code expects that panic, call \
                  `Test::allow_caught_panics`"
             ),
@@ -100,11 +100,16 @@ impl<'a, S: Debug, C: Debug + PartialEq, R: Debug> Ending<'a, S, C, R> {
                  step with the label `Cancel`",
                 self.named(*call)
             ),
-            Failure::Spins => format!(
-                "if the code polls by design, call `Test::allow_polling`\nwhile {} must wait, a \
-                 future is woken and polled without end, which keeps a core busy",
-                self.blocked()
-            ),
+            Failure::Spins => {
+                let blocked = Some(self.blocked()).filter(|calls| !calls.is_empty());
+                let when = blocked.map_or("after all calls have returned".to_owned(), |calls| {
+                    format!("while {calls} must wait")
+                });
+                format!(
+                    "if the code polls by design, call `Test::allow_polling`\n{when}, a future is \
+                     woken and polled without end, which keeps a core busy"
+                )
+            }
             Failure::Blocked { state, call, reply } => {
                 let blocked = self.blocked();
                 let step = match (call.map(|call| self.named(call)), reply) {

@@ -7,9 +7,12 @@ use std::sync::Arc;
 use std::sync::{Mutex, MutexGuard};
 use std::task::{Poll, Waker};
 
-// The check also takes unchanged code. With this import, it finds races inside a poll too.
+// The check also takes unchanged code. With these imports, it finds races inside a poll too.
 #[cfg(test)]
-use bisim_conformance::stand_ins::sync::{Mutex, MutexGuard};
+use bisim_conformance::stand_ins::{
+    preemptible,
+    sync::{Mutex, MutexGuard},
+};
 
 /// Creates a channel that holds up to `capacity` values, which must be at least 1.
 pub fn channel<T>(capacity: usize) -> (Sender<T>, Receiver<T>) {
@@ -63,6 +66,8 @@ fn lock<T>(state: &Mutex<State<T>>) -> MutexGuard<'_, State<T>> {
 /// A sending end, which can be cloned.
 pub struct Sender<T>(Arc<Mutex<State<T>>>);
 
+// This attribute finds races between the calls of types that have no stand-in, such as tokio's.
+#[cfg_attr(test, preemptible)]
 impl<T> Sender<T> {
     /// Appends a value, and waits while the channel is full. Returns the value if the receiver is
     /// dropped. If the future is dropped, the value is not sent.
@@ -123,6 +128,7 @@ impl<T> Drop for Sender<T> {
 /// The receiving end.
 pub struct Receiver<T>(Arc<Mutex<State<T>>>);
 
+#[cfg_attr(test, preemptible)]
 impl<T> Receiver<T> {
     /// Removes the oldest value, and waits while there is none. Returns `None` if the channel is
     /// empty and all senders are dropped.
