@@ -9,7 +9,7 @@ use crate::notify::{self, Call, Kind, tokio_notify};
 
 /// Asserts that `check` fails from each of five seeds, and that some report says `symptom`.
 #[track_caller]
-fn finds(symptom: &str, check: impl Fn(Test) -> Report) {
+pub fn finds(symptom: &str, check: impl Fn(Test) -> Report) {
     let mut texts = Vec::new();
     for seed in (0..5).map(|seed| seed * 1_000_000) {
         let report = check(Test::new().seed(seed));

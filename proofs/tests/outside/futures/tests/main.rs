@@ -24,3 +24,4 @@ mod faults;
 mod notify;
 mod passes;
 mod plain;
+mod swapped;

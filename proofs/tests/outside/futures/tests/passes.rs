@@ -7,13 +7,16 @@ use bisim_conformance::ready::{Channel, Lock};
 use embassy_sync::blocking_mutex::raw::CriticalSectionRawMutex as Raw;
 use embassy_sync::semaphore::{FairSemaphore, Semaphore as _};
 use event_listener::{Event, IntoNotification};
+use tokio::sync::mpsc::error::TryRecvError;
 use tokio::sync::{Mutex, RwLock, Semaphore, mpsc};
 
 use crate::notify::{self, Call, Kind, tokio_notify};
 
 #[test]
 fn tokio_mpsc() {
-    let bounded = channel!(Channel::mpsc(mpsc::channel), send, recv);
+    let bounded = channel!(Channel::mpsc(mpsc::channel), send, recv)
+        .try_recv_or_closed(|rx| rx.try_recv().map_err(|it| it == TryRecvError::Disconnected))
+        .close_by_receiver(|rx| rx.close());
     Test::new().channel(bounded.first_come().cancel_safe_send()).assert_holds();
 }
 
@@ -22,7 +25,8 @@ fn tokio_unbounded_mpsc() {
     let unbounded = Channel::mpsc(|_| mpsc::unbounded_channel())
         .send(async |tx, value| tx.send(value).is_ok())
         .recv(async |rx| rx.recv().await)
-        .try_recv(|rx| rx.try_recv().ok());
+        .try_recv_or_closed(|rx| rx.try_recv().map_err(|it| it == TryRecvError::Disconnected))
+        .close_by_receiver(|rx| rx.close());
     Test::new().channel(unbounded.capacities([usize::MAX]).exact_capacity()).assert_holds();
 }
 
@@ -55,13 +59,15 @@ fn tokio_notify() {
 #[test]
 fn async_channel() {
     let channel = channel!(Channel::mpmc(async_channel::bounded), send, recv, ok);
-    let channel = channel.close(|tx| tx.close());
+    let channel = channel.close(|tx| tx.close()).close_by_receiver(|rx| rx.close());
+    let channel = channel.try_recv_or_closed(|rx| rx.try_recv().map_err(|it| it.is_closed()));
     Test::new().channel(channel.exact_capacity().cancel_safe_send()).assert_holds();
 }
 
 #[test]
 fn flume() {
-    let channel = channel!(Channel::mpmc(flume::bounded), send_async, recv_async, ok);
+    let channel = channel!(Channel::mpmc(flume::bounded), send_async, recv_async, ok)
+        .try_recv_or_closed(|rx| rx.try_recv().map_err(|it| it != flume::TryRecvError::Empty));
     Test::new().channel(channel).assert_holds();
 }
 

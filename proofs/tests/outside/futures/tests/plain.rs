@@ -131,3 +131,33 @@ fn flume_holds_three_values_in_a_channel_of_capacity_one() {
     drop(receives);
     assert_eq!((rx.capacity(), rx.len()), (Some(1), 3));
 }
+
+/// The drop of the old waker stands for another thread. flume makes it between a woken receive's
+/// attempt and its return to the queue.
+#[test]
+fn flume_leaves_a_receive_asleep_beside_a_value() {
+    struct SendsOnDrop(flume::Sender<u8>, Flag);
+
+    impl Wake for SendsOnDrop {
+        fn wake(self: Arc<Self>) {
+            self.1.0.store(true, SeqCst);
+        }
+    }
+
+    impl Drop for SendsOnDrop {
+        fn drop(&mut self) {
+            assert!(self.1.0.load(SeqCst));
+            self.0.try_send(2).unwrap();
+        }
+    }
+
+    let (tx, rx) = flume::bounded(1);
+    let mut receive = Task::new(rx.recv_async());
+    let first = Waker::from(Arc::new(SendsOnDrop(tx.clone(), Flag::default())));
+    assert!(receive.future.as_mut().poll(&mut Context::from_waker(&first)).is_pending());
+    drop(first);
+    assert_eq!((tx.try_send(1), rx.try_recv()), (Ok(()), Ok(1)));
+
+    assert!(receive.poll().is_pending());
+    assert!(rx.len() == 1 && !receive.is_woken());
+}
