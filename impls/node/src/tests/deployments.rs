@@ -105,7 +105,7 @@ async fn deep_rolling_restarts_with_a_new_version_leave_one_state() {
 }
 
 #[tokio::test]
-async fn members_refuse_each_other_only_if_they_name_different_versions() {
+async fn members_refuse_each_other_unless_they_name_the_same_version() {
     let mut fleet = Fleet::closed(Algorithm::Raft, 2);
     fleet.try_open(0, FIXED).await.unwrap();
     let (address, security) = (&fleet.addresses[0], Security::default());
@@ -116,14 +116,18 @@ async fn members_refuse_each_other_only_if_they_name_different_versions() {
     let dial = |hello, me| network::dial(address, &security, hello, me, PATIENCE);
     dial(&peer, Process::of_member(1)).await.unwrap();
     // A member of 0.3.0 ends its handshake before the version.
-    let accepted = dialing::greet(address, wire::encode(&(&peer, Process::new()))).await;
+    let old = Process::new();
+    let refusal = dialing::greet(address, wire::encode(&(&peer, old))).await.unwrap_err();
+    assert!(refusal.message().contains("upgrade all members to 0.4.0 first"), "{refusal}");
+    assert!(old.objection(Process::of_member(1)).unwrap().contains("to 0.4.0 first"));
+    let client = Hello::Client { cluster: "test".into() };
+    let accepted = dialing::greet(address, wire::encode(&(&client, old))).await;
     assert_eq!(accepted.err().map(|why| why.to_string()), None);
 
     let words = "has version 1, but the member that connects has version 0";
     let refusal = dialing::greet(address, Process::of_member(0).greeting(&peer)).await.unwrap_err();
     assert!(refusal.message().contains(words), "{refusal}");
     // The member checks no client, so this refusal is the dialer's own.
-    let client = Hello::Client { cluster: "test".into() };
     fails(dial(&client, Process::of_member(0)).await, Refused, words);
 }
 
