@@ -4,6 +4,7 @@
 //! checks each file, exactly as it is written here, against its model in `models/small`. The tests
 //! in `proofs/tests/small` also check six of the files against the full models.
 
+pub mod channel;
 pub mod counter;
 pub mod hash_ring;
 #[expect(missing_docs, reason = "the text of a message or a type explains its fields")]

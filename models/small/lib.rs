@@ -6,6 +6,7 @@
 #![forbid(unsafe_code)]
 #![expect(missing_docs, reason = "the text of a step or a type explains its fields")]
 
+pub mod channel;
 pub mod counter;
 pub mod hash_ring;
 pub mod lease_lock;

@@ -9,7 +9,7 @@ use crate::programs::{self, Running, Verdict};
 use crate::{PAIRS, Pair, seeded_bug};
 
 const USAGE: &str = "\
-cargo tour                 checks nine small models and their code, and shows a seeded bug
+cargo tour                 checks the small models and their code, and shows a seeded bug
 cargo tour NAME...         checks only these algorithms
 cargo tour NAME --explore  serves the model in Stateright's Explorer, on loopback
 The exit code is 2 if a check fails, 1 if the arguments are wrong, and 101 if the build fails.
@@ -25,7 +25,7 @@ These commands check the full models, which cover more algorithms, and the libra
   cargo test --release";
 
 /// The pairs whose code has no further test in `proofs/tests/small`.
-const WITHOUT_FULL_CHECK: [&str; 3] = ["lease_lock", "lease_queue", "raft_membership"];
+const WITHOUT_FULL_CHECK: [&str; 4] = ["channel", "lease_lock", "lease_queue", "raft_membership"];
 
 /// The result of the tour, with its exit code.
 pub(crate) enum Outcome {

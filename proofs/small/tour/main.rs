@@ -1,4 +1,4 @@
-//! `cargo tour`: nine pairs of a model and its code, checked with Stateright, proptest and loom.
+//! `cargo tour`: pairs of a model and its code, checked with Stateright, proptest and loom.
 //!
 //! The checks are the programs in `..`. This command runs them, and shows their results.
 
@@ -14,7 +14,8 @@ use std::process::ExitCode;
 use std::{env, io};
 
 use bisim_small_models::{
-    counter, hash_ring, lease_lock, lease_queue, mutex, paxos, raft, raft_membership, thread_pool,
+    channel, counter, hash_ring, lease_lock, lease_queue, mutex, paxos, raft, raft_membership,
+    thread_pool,
 };
 use stateright::Model;
 
@@ -31,6 +32,12 @@ const PAIRS: &[Pair] = &[
     Pair {
         name: "counter",
         serve: |at| _ = counter::Counter { threads: 2, limit: 3 }.checker().serve(at),
+    },
+    Pair {
+        name: "channel",
+        serve: |at| {
+            channel::Channel { threads: 2, capacity: 1, max_calls: 4 }.checker().serve(at);
+        },
     },
     Pair {
         name: "thread_pool",

@@ -44,6 +44,11 @@ fn the_counter_runs_alone() {
 }
 
 #[test]
+fn the_channel_runs_alone() {
+    assert_eq!(run_alone("channel", ""), "received 1\nreceived 2\nreceived 3\n");
+}
+
+#[test]
 fn the_thread_pool_runs_alone() {
     assert_eq!(run_alone("thread_pool", "").matches("squared").count(), 3);
 }

@@ -9,7 +9,7 @@ const FOLDERS: [&str; 3] = ["models/small", "impls/small", "proofs/small"];
 fn pairs() -> Vec<[String; 3]> {
     let mut tests = files(FOLDERS[2], ".rs");
     tests.retain(|path| is_test(path));
-    assert_eq!(tests.len(), 9, "the nine tests share no helper");
+    assert_eq!(tests.len(), 10, "the small tests share no helper");
     tests.iter().map(|test| FOLDERS.map(|folder| test.replace(FOLDERS[2], folder))).collect()
 }
 
