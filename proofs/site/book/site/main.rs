@@ -51,6 +51,7 @@ fn build() -> Result<PathBuf> {
     let mut chapters = book.chapters(&|rule| panes::below(rule, &runs))?;
     let has_playground = playground::can_build();
     let counterexamples = traces::pages(&runs, &chapters, (known_bugs::PAGE, has_playground))?;
+    chapters.iter_mut().for_each(|chapter| traces::link_commands(chapter, &runs));
     let text = known_bugs::with_details(&bug_list, &runs);
     chapters.push(Chapter { path: known_bugs::PAGE.to_owned(), text, targets: Vec::new() });
     let markdown = work.join("src");

@@ -153,6 +153,16 @@ pub(crate) fn pages(
     runs.iter().map(page_of).collect()
 }
 
+/// Adds a link to a bug's page below each block of `chapter` whose last command seeds that bug.
+pub(crate) fn link_commands(chapter: &mut Chapter, runs: &Runs) {
+    for slug in runs.keys() {
+        let end = format!("--bug {slug}\n```\n");
+        let address = to_root(&chapter.path) + &page(slug);
+        let link = format!("{end}\n<p><a href=\"{address}\">▶ Step through this run</a></p>\n");
+        chapter.text = chapter.text.replace(&end, &link);
+    }
+}
+
 /// Returns the goal and the anchor of the puzzle that a line of a chapter links to, if it does.
 fn puzzle(line: &str) -> Option<(&str, &str)> {
     let (goal, rest) = line.strip_prefix("- Puzzle: [")?.split_once("](../playground.md#")?;

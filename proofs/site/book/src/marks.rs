@@ -10,6 +10,8 @@ use crate::{Excerpt, Rule};
 pub(crate) struct Marks {
     small_model: Vec<String>,
     small: Vec<String>,
+    /// This may be empty. Only the rules on tasks and futures, which no pair shows, have it.
+    model: Vec<String>,
     /// If this is empty, the line that the rule's edit breaks is marked.
     code: Vec<String>,
 }
@@ -24,9 +26,10 @@ impl Marks {
         for (key, texts, excerpts) in [
             ("small_model", &self.small_model, &mut rule.small_model),
             ("small", &self.small, &mut rule.small),
+            ("model", &self.model, &mut rule.model),
             ("code", code, &mut rule.code),
         ] {
-            if texts.is_empty() && !excerpts.is_empty() {
+            if texts.is_empty() && !excerpts.is_empty() && key != "model" {
                 errors.push(format!("the rule needs `marks.{key}`"));
             }
             let faults = texts.iter().filter_map(|text| mark(excerpts, text).err());

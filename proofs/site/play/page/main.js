@@ -294,9 +294,9 @@ function start() {
     if (!(event.target instanceof Element)) return;
     const control = event.target.closest("button, [data-move]");
     if (control) activate(control);
-    // The tab of the current algorithm would clear the run, unless it opens elsewhere.
+    // The link of the current algorithm or puzzle would clear the run, unless it opens elsewhere.
     const opensElsewhere = event.ctrlKey || event.metaKey || event.shiftKey;
-    if (event.target.matches("[aria-current=page]") && !opensElsewhere) event.preventDefault();
+    if (event.target.closest("[aria-current=page]") && !opensElsewhere) event.preventDefault();
   });
   addEventListener("keydown", (event) => {
     const id = { n: "step", r: "run", u: "undo", y: "redo" }[event.key.toLowerCase()];

@@ -94,8 +94,11 @@ function drawPuzzles(view, content, puzzle) {
     html("optgroup", { label: "Puzzles" }, ...puzzles.map((it) =>
       html("option", { value: it.link, selected: it === puzzle }, title(it)))));
   fill(byId("gallery"), ...puzzles.map((it) =>
-    html("a", { class: `card ${solved.has(it.bug) ? "solved" : ""}`, href: `#${it.link}` },
-      html("b", {}, title(it)), html("span", {}, ...prose(it.says)),
+    html("a", {
+      class: `card ${solved.has(it.bug) ? "solved" : ""}`,
+      href: `#${it.link}`,
+      "aria-current": it === puzzle && "page",
+    }, html("b", {}, title(it)), html("span", {}, ...prose(it.says)),
       html("small", {}, `Steps in our solution: ${it.solution.length}`))));
 
   byId("puzzle").hidden = !puzzle;

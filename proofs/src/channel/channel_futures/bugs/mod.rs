@@ -200,7 +200,7 @@ fn dropped_notification() -> Bug {
     let second_send = || on(1, [&[TrySend, AsyncSend(Dropped), Send], &[Recv, Recv]]);
     known("channel/dropped-notification", "own")
         .title("a dropped future keeps its notification, so the next waiter stays asleep")
-        .source("own: State::abandon_send and State::abandon_recv")
+        .source("own: State::abandon")
         .killed_by([
             explored_at(model, NO_LOST_WAKE_UP, THREE),
             code::<variants::Forgotten>(second_send).failing(Check::LostWakeUp),
@@ -214,7 +214,7 @@ fn dropped_loan() -> Bug {
     });
     known("channel/dropped-loan", "own")
         .title("a dropped future keeps the value that a rendezvous has handed to it")
-        .source("own: State::abandon_recv")
+        .source("own: State::abandon")
         .killed_by([
             explored(model, ONCE),
             code::<variants::KeepsValue>(|| on(0, [&[AsyncRecv(DroppedAtWakeUp)], &[Send, Close]]))
