@@ -36,14 +36,15 @@ impl Drop for Owner {
 #[track_caller]
 pub(crate) fn start_timer(delay: Duration, repeats: bool) -> Receiver<()> {
     let id = Id::new().object("timer");
-    tell(What::Starts(id, delay));
+    let deadline = with(|world| world.deadline(TIMERS, delay)).flatten();
+    tell(What::Starts { timer: id, delay, may_fire: deadline.is_some() });
     if with(|world| world.thread(Name::Timers).is_none()) == Some(true) {
         spawn(Name::Timers, fire_timers);
     }
     hooks::timer(|sender| {
         with(|world| {
-            let deadline = world.deadline(TIMERS, delay)?;
-            world.timers.push(Timer { id, deadline, period: repeats.then_some(delay), sender });
+            let period = repeats.then_some(delay);
+            world.timers.push(Timer { id, deadline: deadline?, period, sender });
             // Only the first timer changes the sleep of the timer thread.
             (world.timers.len() == 1).then(|| world.notify(TIMERS, true))
         });

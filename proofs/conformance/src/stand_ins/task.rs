@@ -27,8 +27,10 @@ enum Outcome<R> {
     Finished(thread::Result<R>),
 }
 
+type Shared<R> = Arc<Mutex<Outcome<R>>>;
+
 /// The stand-in for [`bisim::task::JoinHandle`].
-pub struct JoinHandle<R>(Either<real::JoinHandle<R>, (Name, Arc<Mutex<Outcome<R>>>)>);
+pub struct JoinHandle<R>(Either<real::JoinHandle<R>, (Name, Shared<R>)>);
 
 #[expect(missing_docs, reason = "the methods are those of the original")]
 impl<R> JoinHandle<R> {

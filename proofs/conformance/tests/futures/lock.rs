@@ -2,11 +2,12 @@
 
 use std::future::poll_fn;
 use std::task::Poll;
+use std::time::Duration;
 
 use bisim_conformance::Test;
-use bisim_conformance::Verdict::{Holds, Vacuous};
+use bisim_conformance::Verdict::{Holds, Vacuous, Violated};
 use bisim_conformance::ready::Lock;
-use bisim_conformance::stand_ins::parking_lot;
+use bisim_conformance::stand_ins::{parking_lot, thread};
 use tokio::sync::{Mutex, RwLock, Semaphore};
 
 use super::{breaks, few_cases, work};
@@ -79,18 +80,21 @@ fn a_finished_future_that_is_kept_must_hold_nothing() {
 
 #[test]
 fn a_future_may_spin_only_on_request() {
-    let spins = || {
-        mutex().lock(async |it| {
+    let spins = |pause: fn()| {
+        mutex().lock(move |it| async move {
             loop {
                 if let Ok(guard) = it.try_lock() {
                     return guard;
                 }
+                pause();
                 work().await;
             }
         })
     };
-    breaks(&Test::new().lock(spins()), "call `Test::allow_polling`", "polled without end");
-    ends(&few_cases().allow_polling().lock(spins()), Holds, "calls");
+    let sleeps = || thread::sleep(Duration::from_micros(1));
+    breaks(&Test::new().lock(spins(|| ())), "call `Test::allow_polling`", "polled without end");
+    ends(&Test::new().lock(spins(sleeps)), Violated, "polled without end");
+    ends(&few_cases().allow_polling().lock(spins(|| ())), Holds, "calls");
 }
 
 #[test]

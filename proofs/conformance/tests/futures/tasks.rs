@@ -1,5 +1,6 @@
 //! `stand_ins::task`, and code on `bisim`'s channel, select and timers.
 
+use std::sync::atomic::Ordering::SeqCst;
 use std::time::Duration;
 
 use bisim::channel::{Receiver, Sender, bounded, unbounded};
@@ -8,7 +9,7 @@ use bisim::select;
 use bisim_conformance::Test;
 use bisim_conformance::Verdict::{Holds, Truncated, Violated};
 use bisim_conformance::ready::Channel;
-use bisim_conformance::stand_ins::{task, time::Instant};
+use bisim_conformance::stand_ins::{sync::atomic::AtomicBool, task, time::Instant};
 
 use super::{breaks, few_cases, returns, returns_in};
 use crate::{ends, with_own_seeds};
@@ -76,7 +77,9 @@ fn a_ticker_and_an_endless_retry_end_and_hide_no_busy_loop() {
     let spins = returns(async |(): &()| {
         task::spawn(async {
             let _ticks = task::every(SECOND);
+            let flag = AtomicBool::new(false);
             loop {
+                (0..20).for_each(|_| _ = flag.load(SeqCst));
                 task::yield_now().await;
             }
         });
@@ -134,7 +137,7 @@ fn a_lost_wake_up_behind_a_timer_is_found_on_request() {
     };
     ends(&Test::new().cases(100).channel(polls()), Holds, "timer");
     let report = Test::new().ignore_timeouts_over(SECOND).channel(polls());
-    breaks(&report, "starts timer 1 of 60s", "waits for ever");
+    breaks(&report, "starts timer 1 of 60s, which this test never fires", "waits for ever");
 }
 
 #[test]

@@ -245,3 +245,20 @@ fn a_reader_may_pass_a_waiting_writer_when_the_lock_becomes_free() {
     });
     ends(&report, Violated, "the reader has passed");
 }
+
+#[test]
+fn a_real_thread_or_timer_that_no_call_awaits_changes_no_verdict() {
+    fn use_real_threads() {
+        let ((sender, receiver), own) = (mpsc::channel(), thread::current());
+        sender.send(()).unwrap();
+        std::thread::spawn(move || (receiver.recv(), own.unpark())).join().unwrap().0.unwrap();
+        drop(bisim::task::after(Duration::from_secs(60)));
+    }
+
+    ends(&check(|(): &()| use_real_threads()), Holds, "calls");
+    let deadlocks = check_with(Test::new().cases(1), |mutex: &Mutex<()>| {
+        use_real_threads();
+        drop((mutex.lock(), mutex.lock()));
+    });
+    ends(&deadlocks, Violated, "waits for mutex 1");
+}

@@ -70,6 +70,17 @@ impl<'a, S: Debug, C: Debug + PartialEq, R: Debug> Ending<'a, S, C, R> {
         Vec::from_iter(blocked.map(|call| self.named(call))).join(" and ")
     }
 
+    fn busy_loop(&self) -> String {
+        let when = match self.blocked() {
+            none if none.is_empty() => "after all calls have returned".to_owned(),
+            calls => format!("while {calls} must wait"),
+        };
+        format!(
+            "if the code polls by design, call `Test::allow_polling`\n{when}, a future is woken \
+             and polled without end, which keeps a core busy"
+        )
+    }
+
     fn verdict(&self) -> String {
         let Self { run, history, .. } = self;
         let actor = run.actor();
@@ -100,16 +111,7 @@ impl<'a, S: Debug, C: Debug + PartialEq, R: Debug> Ending<'a, S, C, R> {
                  step with the label `Cancel`",
                 self.named(*call)
             ),
-            Failure::Spins => {
-                let blocked = Some(self.blocked()).filter(|calls| !calls.is_empty());
-                let when = blocked.map_or("after all calls have returned".to_owned(), |calls| {
-                    format!("while {calls} must wait")
-                });
-                format!(
-                    "if the code polls by design, call `Test::allow_polling`\n{when}, a future is \
-                     woken and polled without end, which keeps a core busy"
-                )
-            }
+            Failure::Spins => self.busy_loop(),
             Failure::Blocked { state, call, reply } => {
                 let blocked = self.blocked();
                 let step = match (call.map(|call| self.named(call)), reply) {
