@@ -147,8 +147,7 @@ fn a_destructor_can_read_a_younger_local_value_that_has_none() {
 
     thread_local!(static OLDER: Reads = const { Reads });
     thread_local!(static YOUNGER: Cell<u8> = const { Cell::new(0) });
-    let report = check(|(): &()| {
-        thread::spawn(|| OLDER.with(|_| YOUNGER.set(1))).join().unwrap();
-    });
-    ends(&report, Holds, "calls");
+    ends(&check(|(): &()| OLDER.with(|_| YOUNGER.set(1))), Holds, "calls");
+    let joins = check(|(): &()| thread::spawn(|| OLDER.with(|_| YOUNGER.set(2))).join().unwrap());
+    ends(&joins, Violated, "background thread 1 panicked");
 }

@@ -190,7 +190,7 @@ fn long_a_wait_for_stds_own_mutex_ends_the_check_with_its_cure() {
         let _guard = mutex.lock();
         flag.store(true, SeqCst);
     });
-    let steps = ends(&report, Truncated, "for one of std's own locks");
+    let steps = ends(&report, Truncated, "in one of std's own locks");
     assert!(steps.last().unwrap().ends_with("calls ()"), "{report}");
 }
 

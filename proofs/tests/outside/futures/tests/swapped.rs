@@ -10,7 +10,7 @@ use crate::faults::finds;
 /// the close. The report is <https://github.com/frostyplanet/crossfire-rs/issues/70>.
 #[test]
 #[ignore = "it needs swapped imports"]
-fn crossfire_reports_a_close_before_the_last_value() {
+fn deep_crossfire_reports_a_close_before_the_last_value() {
     finds("reports a close, although", |test| {
         let channel = Channel::mpsc(mpsc::bounded_async::<u8>)
             .try_send(|tx, value| tx.try_send(value).is_ok())
@@ -22,7 +22,7 @@ fn crossfire_reports_a_close_before_the_last_value() {
 /// A send falls between a woken receive's attempt and its return to the queue.
 #[test]
 #[ignore = "it needs swapped imports"]
-fn flume_loses_a_wake_up() {
+fn deep_flume_loses_a_wake_up() {
     finds("recv() of task 3 waits for ever", |test| {
         test.channel(channel!(Channel::mpmc(flume::bounded), send_async, recv_async, ok))
     });
