@@ -1,8 +1,10 @@
 // Lets the search find "wake-up" for "wakeup". mdBook's index splits each word at its hyphens.
+// It also ranks the beginning of a page above a section that fits as well.
 "use strict";
 
 /** @typedef {{ref: string, score: number}} Result */
-/** @typedef {(query: string, options: object) => Result[]} Search */
+/** @typedef {{documentStore: {getDoc: (ref: string) => {breadcrumbs: string}}}} Index */
+/** @typedef {(this: Index, query: string, options: object) => Result[]} Search */
 
 {
   const { elasticlunr } = /** @type {{elasticlunr: {Index: {prototype: {search: Search}}}}} */ (
@@ -18,10 +20,14 @@
       }
       return word;
     });
+    const rank = (/** @type {Result} */ { ref, score }) => {
+      const titles = this.documentStore.getDoc(ref).breadcrumbs.split(" » ");
+      return new Set(titles).size === 1 ? 1.5 * score : score;
+    };
     // Whole words come before those that only begin with the query, as "abandon" does with "ABA".
     const results = [false, true].flatMap((expand) => [query, split]
       .flatMap((it) => search.call(this, it, { ...options, expand }))
-      .sort((one, other) => other.score - one.score));
+      .sort((one, other) => rank(other) - rank(one)));
     return [...new Map(results.map((result) => [result.ref, result])).values()];
   };
 }
