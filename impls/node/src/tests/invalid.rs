@@ -46,7 +46,8 @@ async fn warns<T: Serialize>(
 
     // On a busy machine the leader may change before the messages arrive, so repeat until it warns.
     let warning = format!("ignored a message from member {sender} as {reason}:");
-    let (process, security, mut connections) = (Process::new(), Security::default(), Vec::new());
+    let (process, security, mut connections) =
+        (Process::of_member(0), Security::default(), Vec::new());
     soon(async || {
         let leader = client.status().await.unwrap();
         let hello = Hello::Peer { from: identity(sender), to: leader.id, origin: client.origin() };
