@@ -4,7 +4,7 @@ use std::hint::black_box;
 use std::sync::Arc;
 
 use crate::scheduler::{Executor, Handle, Scope, Shutdown, TaskQueue};
-use crate::sync::watchdog::watched;
+use crate::sync::watchdog::{progress, watched};
 
 const MANY: usize = 50_000;
 
@@ -47,16 +47,20 @@ fn a_long_chain_ends_in_a_queue_and_on_small_stacks() {
 
 /// Calls itself in the second half of a join.
 fn join(executor: &Executor, left: usize) -> usize {
+    // A recursion wakes no thread, and under a sanitizer it outlasts the watchdog's patience.
+    progress();
     if left == 0 { 0 } else { executor.join(|| 1, || join(executor, left - 1)).1 + 1 }
 }
 
 /// Calls itself in `run`.
 fn run(executor: &Executor, left: usize) -> usize {
+    progress();
     if left == 0 { 0 } else { executor.run(|| run(executor, left - 1)) + 1 }
 }
 
 /// Spawns a task in the scope, each in the middle of another if no worker is there for it.
 fn spawn<'scope>(scope: &'scope Scope<'scope, '_>, left: usize) {
+    progress();
     if left > 0 {
         scope.spawn(move || spawn(scope, left - 1));
     }
