@@ -147,7 +147,11 @@ fn a_destructor_can_read_a_younger_local_value_that_has_none() {
 
     thread_local!(static OLDER: Reads = const { Reads });
     thread_local!(static YOUNGER: Cell<u8> = const { Cell::new(0) });
-    ends(&check(|(): &()| OLDER.with(|_| YOUNGER.set(1))), Holds, "calls");
+    let report = check(|(): &()| {
+        OLDER.with(|_| YOUNGER.set(1));
+        thread::yield_now();
+    });
+    ends(&report, Holds, "calls");
     let joins = check(|(): &()| thread::spawn(|| OLDER.with(|_| YOUNGER.set(2))).join().unwrap());
     ends(&joins, Violated, "background thread 1 panicked");
 }
