@@ -16,8 +16,9 @@ pub(crate) const CASES: &[Case] = &[
         .model(&[(ROOM, "k <= state.receives + self.capacity")]),
     case("channel", "ignores the buffer", Violates("a sender waits only at a full buffer"))
         .model(&[(ROOM, "k < state.receives")]),
-    case("channel", "waits for two", Violates("a receiver waits only if no value is offered"))
-        .model(&[("Receiving(k) if k <", "Receiving(k) if k + usize::from(!state.is_closed) <")]),
+    case("channel", "a lazy receive", Violates("a receiver waits only if no value is offered"))
+        .model(&[("Receiving(k) if k <",
+            "Receiving(k) if (state.is_closed || state.sends.len() >= self.capacity) && k <")]),
     case("channel", "a close discards", Violates("a receiver sees the close after all values"))
         .model(&[(CLOSE, "truncate(state.receives)")]),
     case("channel", "a second waiter fails", Violates("no call fails before the close"))
