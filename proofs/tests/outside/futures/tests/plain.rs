@@ -132,32 +132,34 @@ fn flume_holds_three_values_in_a_channel_of_capacity_one() {
     assert_eq!((rx.capacity(), rx.len()), (Some(1), 3));
 }
 
-/// The drop of the old waker stands for another thread. flume makes it between a woken receive's
-/// attempt and its return to the queue.
+/// A send must fall between a woken receive's attempt and its return to the queue. The rounds go
+/// on until one has that timing, which needs two cores.
 #[test]
 fn flume_leaves_a_receive_asleep_beside_a_value() {
-    struct SendsOnDrop(flume::Sender<u8>, Flag);
-
-    impl Wake for SendsOnDrop {
-        fn wake(self: Arc<Self>) {
-            self.1.0.store(true, SeqCst);
+    let ((tx, rx), may_send) = (flume::bounded(1), Arc::new(AtomicBool::new(false)));
+    let (sender, flag) = (tx.clone(), Arc::downgrade(&may_send));
+    let thread = std::thread::spawn(move || {
+        while let Some(may_send) = flag.upgrade() {
+            if may_send.load(SeqCst) {
+                sender.try_send(2).unwrap();
+                may_send.store(false, SeqCst);
+            }
         }
-    }
+    });
 
-    impl Drop for SendsOnDrop {
-        fn drop(&mut self) {
-            assert!(self.1.0.load(SeqCst));
-            self.0.try_send(2).unwrap();
+    let is_lost = |round: u32| {
+        let mut receive = Task::waiting(rx.recv_async());
+        assert_eq!((tx.try_send(1), rx.try_recv()), (Ok(()), Ok(1)));
+        may_send.store(true, SeqCst);
+        (0..round % 32).for_each(|_| std::hint::spin_loop());
+        let is_pending = receive.poll().is_pending();
+        while may_send.load(SeqCst) {
+            std::thread::yield_now();
         }
-    }
-
-    let (tx, rx) = flume::bounded(1);
-    let mut receive = Task::new(rx.recv_async());
-    let first = Waker::from(Arc::new(SendsOnDrop(tx.clone(), Flag::default())));
-    assert!(receive.future.as_mut().poll(&mut Context::from_waker(&first)).is_pending());
-    drop(first);
-    assert_eq!((tx.try_send(1), rx.try_recv()), (Ok(()), Ok(1)));
-
-    assert!(receive.poll().is_pending());
-    assert!(rx.len() == 1 && !receive.is_woken());
+        let is_asleep = is_pending && !receive.is_woken();
+        rx.try_recv() == Ok(2) && is_asleep
+    };
+    assert!((0..1_000_000).any(is_lost));
+    drop(may_send);
+    thread.join().unwrap();
 }
