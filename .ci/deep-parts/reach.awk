@@ -16,7 +16,7 @@ BEGIN {
     VIEW = "(len|is_empty|is_some|is_none|iter|keys|values|get|get_mut|into_inner|clone|cloned"
     VIEW = VIEW "|copied|as_[a-z_]+)"
     FIELD = "^ *(&|&mut |[*])?self([.][a-z_0-9]+)*([.]" VIEW "[(][)])*$"
-    FUNCTION = "^ *(pub[^ ]* |pub[(]in [^ ]* )?(const )?(unsafe )?fn [a-z_0-9]+"
+    FUNCTION = "^ *(pub[^ ]* |pub[(]in [^ ]* )?(const )?(async )?(unsafe )?fn [a-z_0-9]+"
 }
 
 # The three copies of a file count as one.
